@@ -25,6 +25,7 @@ import { nodeLifecycleController } from './node-lifecycle/controller.ts';
 import { PARTS } from './optional/parts.ts';
 import { persistentVolumeBinder } from './persistent-volume/controller.ts';
 import { podGcController } from './pod-gc/controller.ts';
+import { podGroupProtectionController } from './pod-group-protection/controller.ts';
 import type { Registration } from './registration.ts';
 import { replicaSetController } from './replica-set/controller.ts';
 import { replicationController } from './replication-controller/controller.ts';
@@ -175,6 +176,13 @@ export const controllers: readonly Registration[] = [
     make: volumeProtectionController,
   },
   { name: 'volumeattributesclass-protection-controller', make: attributesClassProtectionController },
+  {
+    name: 'podgroup-protection-controller',
+    make: (deps, { flags }) =>
+      new FeatureGates(flags['feature-gates']).enabled('GenericWorkload')
+        ? podGroupProtectionController(deps)
+        : undefined,
+  },
   {
     name: 'certificatesigningrequest-approving-controller',
     component: 'certificate-controller',

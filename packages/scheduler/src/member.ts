@@ -36,6 +36,9 @@ async function start(context: Context): Promise<void> {
   const profiles = (config.profiles ?? [{ schedulerName: flags['scheduler-name'] }]).map((profile) =>
     buildProfile({ percentageOfNodesToScore, ...profile }),
   );
+  for (const { name, args = {} } of config.profiles?.flatMap(({ pluginConfig = [] }) => pluginConfig) ?? [])
+    if (name === 'VolumeBinding' || name === 'DynamicResources')
+      log.warn('the arguments of this plugin have no effect in kubelab', { plugin: name, args });
   const extenders = (config.extenders ?? []).map((extender) => new Extender(extender, log));
   const features = new FeatureGates(flags['feature-gates']);
 

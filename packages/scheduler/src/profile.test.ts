@@ -30,6 +30,7 @@ test("without a configuration every rule is on, with upstream's weights", () => 
     'DynamicResources',
     'PodTopologySpread',
     'InterPodAffinity',
+    'NodeDeclaredFeatures',
   ]);
   assert.deepEqual(scores, [
     'TaintToleration:3',

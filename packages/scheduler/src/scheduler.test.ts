@@ -121,6 +121,14 @@ const wakes: [string, Parameters<typeof newNode>[1], Parameters<typeof newPod>[1
     { cpu: '2' },
     (node) => Object.assign(node.status?.allocatable ?? {}, { cpu: '4' }),
   ],
+  [
+    'a newly declared feature',
+    {},
+    {
+      spec: { initContainers: [{ name: 'init', restartPolicyRules: [{ action: 'RestartAllContainers' }] }] },
+    },
+    (node) => (node.status = { ...node.status, declaredFeatures: ['RestartAllContainersOnContainerExits'] }),
+  ],
 ];
 for (const [name, nodeWords, podWords, change] of wakes) {
   test(`SCHQ-2 ${name} wakes the pods that wait for it at once`, async () => {
@@ -165,6 +173,25 @@ test('SCHQ-2 free storage that a driver tells late wakes the pods that wait for 
   });
   await rest();
   assert.equal(node(), 'node-1');
+  stop.abort();
+});
+
+test('a pod is nominated for its node while it waits for a volume, until the wait times out', async () => {
+  const { clock, client, stop, run, rest, bindings } = await setUp();
+  client.seed(Node, newNode('node-1'));
+  const volumeBindingMode = 'WaitForFirstConsumer';
+  client.seed(StorageClass, { metadata: { name: 'slow' }, provisioner: 'disks', volumeBindingMode });
+  const spec = { storageClassName: 'slow', resources: { requests: { storage: '1Gi' } } };
+  client.seed(PersistentVolumeClaim, { metadata: { name: 'data', namespace: 'default' }, spec });
+  run();
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  client.seed(Pod, newPod('db', { spec: { volumes } }));
+  client.seed(Pod, newPod('web'));
+  await rest();
+  const nominated = (name: string) => client.find(Pod, `default/${name}`)?.status?.nominatedNodeName;
+  assert.deepEqual([nominated('db'), nominated('web'), bindings()], ['node-1', undefined, ['web>node-1']]);
+  await clock.advance(10 * 60_000 + 600);
+  assert.equal(nominated('db') ?? '', '');
   stop.abort();
 });
 

@@ -54,7 +54,7 @@ import { insufficient, withoutDevices } from './filters/node-resources-fit.ts';
 import { PARTS } from './optional/parts.ts';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
 import { askExtenders, binderOf } from './shell/ask-extenders.ts';
-import { defaultBinder, volumePreBind } from './shell/bind.ts';
+import { defaultBinder, nominate, volumePreBind } from './shell/bind.ts';
 import { clusterObjects } from './shell/cluster-objects.ts';
 import { watchCluster } from './shell/events.ts';
 import type { Extender } from './shell/extender.ts';
@@ -367,11 +367,18 @@ export class Scheduler {
     const { name: nodeName, node } = place;
     const { events, log, clock } = this.#deps;
     const { pod, key } = queued.info;
+    // Not awaited yet, because devices must be reserved first.
+    const nomination = this.#preBinds.some((plugin) => plugin.hasWork?.(pod))
+      ? nominate(this.#deps.client, pod, nodeName).catch((err: unknown) =>
+          log.info('pod not nominated', { key, err }),
+        )
+      : undefined;
     try {
       this.#preparing.add(key);
       try {
         for (const plugin of this.#preBinds) await plugin.preBind(pod, nodeName, signal, node);
       } finally {
+        if (nomination !== undefined) await nomination;
         this.#preparing.delete(key);
       }
       await binder.bind(pod, nodeName);
@@ -386,12 +393,12 @@ export class Scheduler {
         });
       this.#cache.forget(key, pod.metadata.uid);
       this.#queue.moveOn('AssignedPodDelete', clock.monotonic());
-      this.#retry(queued, `binding rejected: ${errorMessage(error)}`);
+      this.#retry(queued, `binding rejected: ${errorMessage(error)}`, nomination && '');
     }
   }
 
   /** Only if it is still the same pod and still has no node, which the watch may have changed meanwhile. */
-  #retry(queued: QueuedPod, message: string): void {
+  #retry(queued: QueuedPod, message: string, nominatedNodeName?: string): void {
     const { pod, key } = queued.info;
     const now = this.#pods.get(key);
     const isWaiting = now?.metadata.uid === pod.metadata.uid && (now.spec.nodeName ?? '') === '';
@@ -399,7 +406,7 @@ export class Scheduler {
       this.#queue.retry(queued, this.#deps.clock.monotonic());
       const obstacle = `The last attempt ended with an error, and will be repeated: ${message}`;
       this.#decisions.record({ info: queued.info, timeMs: this.#deps.clock.now(), obstacle });
-      reportFailure(pod, { reason: 'SchedulerError', message }, this.#deps);
+      reportFailure(pod, { reason: 'SchedulerError', message, nominatedNodeName }, this.#deps);
     }
     this.#wakeUp?.();
   }

@@ -29,6 +29,7 @@ import { limitRanger } from './limit-ranger.ts';
 import { namespaceAutoProvision } from './namespace-auto-provision.ts';
 import { namespaceExists } from './namespace-exists.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
+import { nodeDeclaredFeatureValidator } from './node-declared-features.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import { ownerReferencesPermissionEnforcement } from './owner-references-permission-enforcement.ts';
 import { persistentVolumeClaimResize } from './persistent-volume-claim-resize.ts';
@@ -36,6 +37,7 @@ import type { AdmissionPlugin } from './plugin.ts';
 import { admissionConfiguration } from './policies/configuration.ts';
 import { mutatingPolicies } from './policies/mutating.ts';
 import { validatingPolicies } from './policies/validating.ts';
+import { jobValidation, podGroupProtection, podGroupWorkloadExists } from './pod-groups.ts';
 import { podResizeValidator } from './pod-resize-validator.ts';
 import { podSecurity } from './pod-security/admission.ts';
 import { podTolerationRestriction } from './pod-toleration-restriction.ts';
@@ -73,7 +75,7 @@ const on = (name: string, make: Entry['make']): Entry => ({ name, isDefault: tru
 const off = (name: string, make: Entry['make']): Entry => ({ name, isDefault: false, make });
 
 /** All plugins, in the order in which they run (upstream: `AllOrderedPlugins`). */
-const PLUGINS: readonly Entry[] = [
+export const PLUGINS: readonly Entry[] = [
   off('AlwaysAdmit', () => alwaysAdmit),
   off('NamespaceAutoProvision', namespaceAutoProvision),
   on('NamespaceLifecycle', ({ lookup }) => namespaceLifecycle(lookup)),
@@ -98,6 +100,7 @@ const PLUGINS: readonly Entry[] = [
   off('ExtendedResourceToleration', () => extendedResourceToleration),
   on('DefaultStorageClass', defaultStorageClass),
   on('StorageObjectInUseProtection', () => storageObjectInUseProtection),
+  { ...on('PodGroupProtection', () => podGroupProtection), feature: 'GenericWorkload' },
   off('OwnerReferencesPermissionEnforcement', ownerReferencesPermissionEnforcement),
   on('PersistentVolumeClaimResize', ({ lookup }) => persistentVolumeClaimResize(lookup)),
   on('RuntimeClass', ({ lookup }) => runtimeClassAdmission(lookup)),
@@ -113,6 +116,15 @@ const PLUGINS: readonly Entry[] = [
   {
     ...on('PodTopologyLabels', ({ lookup }) => podTopologyLabels(lookup)),
     feature: 'PodTopologyLabelsAdmission',
+  },
+  {
+    ...on('PodGroupWorkloadExists', ({ lookup }) => podGroupWorkloadExists(lookup)),
+    feature: 'GenericWorkload',
+  },
+  on('NodeDeclaredFeatureValidator', ({ lookup }) => nodeDeclaredFeatureValidator(lookup)),
+  {
+    ...on('JobValidation', jobValidation),
+    feature: 'GenericWorkload',
   },
   on('PodResizeValidator', ({ lookup }) => podResizeValidator(lookup)),
   { ...on('MutatingAdmissionPolicy', mutatingPolicies), feature: 'MutatingAdmissionPolicy' },

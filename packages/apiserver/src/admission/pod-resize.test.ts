@@ -50,6 +50,25 @@ suite('admission of a pod resize', () => {
     assert.deepEqual(json.details.causes, [{ reason: 'UnsupportedPlatform' }]);
   });
 
+  const resources = (cpu: string) => ({ resources: { requests: { cpu } } });
+  const sizes: Readonly<Record<string, (cpu: string) => object>> = {
+    InPlacePodLevelResourcesVerticalScaling: resources,
+  };
+  for (const [feature, sized] of Object.entries(sizes)) {
+    test(`a resize that needs ${feature} is rejected unless the node declares it`, async () => {
+      const name = feature.toLowerCase();
+      await addNode(name, 'linux', { declaredFeatures: [feature] });
+      await addPod(`${name}-new`, { nodeName: name, ...sized('1') });
+      await addPod(name, { nodeName: 'small', ...sized('1') });
+      assert.equal((await patch(`${name}-new`, sized('2'))).code, 200);
+      assert.equal(
+        (await patch(name, sized('2'))).json.message,
+        `pods "${name}" is forbidden: pod update requires features ${feature} which are not available on node "small"`,
+      );
+      assert.equal((await resize(name, { cpu: '500m' })).code, 200);
+    });
+  }
+
   test('the node must exist, but an unscheduled pod can have any size', async () => {
     await addPod('orphan', { nodeName: 'gone' });
     assert.match((await resize('orphan', { cpu: '2' })).json.message, /node "gone" not found/);

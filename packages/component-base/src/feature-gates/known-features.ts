@@ -68,6 +68,7 @@ const EFFECTS = {
   ],
   EnvFiles: ['beta', 'the field `fileKeyRef` of environment variables'],
   GangScheduling: ['alpha', 'the scheduler places the pods of a PodGroup together or not at all'],
+  GenericWorkload: ['alpha', 'the admission plugins and the protection finalizer of PodGroups'],
   HostnameOverride: ['beta', 'the field `hostnameOverride` of pods'],
   HPAConfigurableTolerance: ['beta', 'the field `tolerance` of autoscalers'],
   HPAScaleToZero: ['alpha', 'autoscalers with an object or external metric may have `minReplicas: 0`'],

@@ -15,7 +15,7 @@ test('gates of other releases are dropped with a warning if they ask for what ha
   );
   assert.deepEqual(mixed.gates, ['WatchList=false']);
   assert.equal(mixed.warnings.length, 2);
-  assert.deepEqual(parse('--feature-gates', 'kube:JobSuccessPolicy=True').gates, []);
+  assert.deepEqual(parse('--feature-gates', 'kube:JobPodFailurePolicy=True').gates, []);
   assert.deepEqual(parse('--feature-gates=WatchListClient=false').gates, []);
 });
 

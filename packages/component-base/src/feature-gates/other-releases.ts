@@ -1,13 +1,12 @@
 /** Feature gates that other releases of kube-apiserver accept. Test suites that pin such a release still set them. */
 import type { Arguments, Notice } from '../member.ts';
-import { KNOWN_FEATURES } from './known-features.ts';
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
 /** Gates that were removed after their feature had graduated, so the feature is always on. */
 const GRADUATED = words(`
-  AdmissionWebhookMatchConditions AdvancedAuditing AggregatedDiscoveryEndpoint AnyVolumeDataSource APIListChunking
-  APIPriorityAndFairness APISelfSubjectReview AppArmor AppArmorFields BoundServiceAccountTokenVolume BtreeWatchCache
+  AdmissionWebhookMatchConditions AdvancedAuditing AggregatedDiscoveryEndpoint APIListChunking
+  APIPriorityAndFairness APISelfSubjectReview AppArmor AppArmorFields BoundServiceAccountTokenVolume
   CloudDualStackNodeIPs ComponentSLIs ConfigurableFSGroupPolicy ConsistentHTTPGetHandlers ControllerManagerLeaderMigration
   CPUManager CRIContainerLogRotation CronJobControllerV2 CronJobsScheduledAnnotation CronJobTimeZone CSIInlineVolume CSIMigration
   CSIMigrationAWS CSIMigrationAzureDisk CSIMigrationAzureFile CSIMigrationGCE CSIMigrationOpenStack CSIMigrationPortworx
@@ -19,17 +18,17 @@ const GRADUATED = words(`
   EndpointSliceNodeName EndpointSliceProxying EndpointSliceTerminatingCondition EphemeralContainers EvenPodsSpread ExpandCSIVolumes
   ExpandedDNSConfig ExpandInUsePersistentVolumes ExpandPersistentVolumes GenericEphemeralVolume GRPCContainerProbe
   HonorPVReclaimPolicy HPAContainerMetrics HugePageStorageMediumSize IdentifyPodOS ImmutableEphemeralVolumes IndexedJob
-  IngressClassNamespacedParams IPTablesOwnershipCleanup IPv6DualStack JobBackoffLimitPerIndex JobMutableNodeSchedulingDirectives
-  JobPodFailurePolicy JobReadyPods JobSuccessPolicy JobTrackingWithFinalizers KMSv2 KMSv2KDF KubeletCredentialProviders
+  IngressClassNamespacedParams IPTablesOwnershipCleanup IPv6DualStack JobMutableNodeSchedulingDirectives
+  JobPodFailurePolicy JobReadyPods JobTrackingWithFinalizers KMSv2 KMSv2KDF KubeletCredentialProviders
   KubeletPodResources KubeletPodResourcesGetAllocatable KubeProxyDrainingTerminatingNodes LegacyServiceAccountTokenCleanUp
   LegacyServiceAccountTokenNoAutoGeneration LegacyServiceAccountTokenTracking LoadBalancerIPMode LocalStorageCapacityIsolation
-  LogarithmicScaleDown MemoryManager MinDomainsInPodTopologySpread MinimizeIPTablesRestore MixedProtocolLBService
+  MemoryManager MinDomainsInPodTopologySpread MinimizeIPTablesRestore MixedProtocolLBService
   NamespaceDefaultLabelName NetworkPolicyEndPort NewVolumeManagerReconstruction NodeLease NodeOutOfServiceVolumeDetach
   NonPreemptingPriority OpenAPIV3 PDBUnhealthyPodEvictionPolicy PersistentVolumeLastPhaseTransitionTime
-  PodAffinityNamespaceSelector PodDisruptionBudget PodDisruptionConditions PodHostIPs PodIndexLabel PodLifecycleSleepAction
+  PodAffinityNamespaceSelector PodDisruptionBudget PodDisruptionConditions PodHostIPs PodIndexLabel
   PodOverhead PodSecurity PreferNominatedNode ProbeHostPodSecurityStandards
   ProbeTerminationGracePeriod ProxyTerminatingEndpoints ReadWriteOncePod RemainingItemCount
-  RemoveSelfLink RetroactiveDefaultStorageClass RetryGenerateName RootCAConfigMap RunAsGroup RuntimeClass SCTPSupport
+  RemoveSelfLink RetroactiveDefaultStorageClass RootCAConfigMap RunAsGroup RuntimeClass SCTPSupport
   SeccompDefault ServerSideApply ServerSideFieldValidation ServiceAccountIssuerDiscovery ServiceAppProtocol
   ServiceInternalTrafficPolicy ServiceIPStaticSubrange ServiceLBNodePortControl ServiceLoadBalancerClass
   ServiceNodePortStaticSubrange ServiceTrafficDistribution SetHostnameAsFQDN SizeMemoryBackedVolumes StableLoadBalancerNodeSet
@@ -58,7 +57,6 @@ function changesNothing(setting: string): boolean {
     .replace(/^kube:/, '')
     .split('=')
     .map((part) => part.trim());
-  if (Object.hasOwn(KNOWN_FEATURES, name)) return false;
   if (/^(1|t|true)$/i.test(value)) return GRADUATED.has(name) || IRRELEVANT.has(name);
   return /^(0|f|false)$/i.test(value) && (WITHDRAWN.has(name) || IRRELEVANT.has(name));
 }

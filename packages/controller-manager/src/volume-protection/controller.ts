@@ -131,7 +131,7 @@ function isProtected({ metadata }: Cached<KubeObject>, finalizer: string): boole
   return (metadata.finalizers ?? []).includes(finalizer);
 }
 
-async function release(
+export async function release(
   client: KubeClient,
   type: ResourceType,
   object: Cached<KubeObject>,

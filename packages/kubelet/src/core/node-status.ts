@@ -48,6 +48,14 @@ export interface SystemInfo {
 
 const IMAGES_MAX = 50;
 
+/** The scheduler and the API server look for these names in `status.declaredFeatures` before they let a pod use the feature. */
+export const DECLARED_FEATURES: readonly string[] = [
+  'ExtendWebSocketsToKubelet',
+  'InPlacePodLevelResourcesVerticalScaling',
+  'InPlacePodVerticalScalingInitContainers',
+  'RestartAllContainersOnContainerExits',
+];
+
 /** Extended resources that other programs have added to the node, such as `example.com/dongle`. Their whole capacity is allocatable. */
 export function extendedResources(status: DeepReadonly<NodeStatus> | undefined): Record<string, string> {
   return Object.fromEntries(
@@ -73,6 +81,7 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
     allocatable: asStored({ ...extended, ...devices('allocatable'), ...input.allocatable }),
     conditions: conditions(input),
     daemonEndpoints: { kubeletEndpoint: { Port: input.port } },
+    declaredFeatures: [...DECLARED_FEATURES],
     images: input.images
       .filter(({ names }) => names.length > 0)
       .toSorted((a, b) => b.sizeBytes - a.sizeBytes)

@@ -13,6 +13,7 @@ import type { KubeletContext } from '../context.ts';
 import type { Pressure } from '../core/eviction.ts';
 import { type NodeEvent, nodeEvents } from '../core/node-events.ts';
 import {
+  DECLARED_FEATURES,
   extendedResources,
   nodeLabels,
   nodeStatus,
@@ -287,6 +288,8 @@ function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): No
     allocatable,
     conditions,
     daemonEndpoints,
+    // Older API servers drop this field, which must not count as a change.
+    declaredFeatures: status.declaredFeatures ?? [...DECLARED_FEATURES],
     images: status.images,
     nodeInfo,
     volumesInUse,

@@ -76,6 +76,7 @@ export type ClusterEvent =
   | 'NodeLabel'
   | 'NodeTaint'
   | 'NodeAllocatable'
+  | 'NodeDeclaredFeature'
   | 'AssignedPodAdd'
   | 'AssignedPodUpdate'
   | 'AssignedPodDelete'
@@ -129,6 +130,8 @@ export interface DevicePlan {
 /** Reserve and PreBind: runs after a node was chosen. If it throws, the choice is undone. */
 export interface PreBindPlugin {
   readonly name: string;
+  /** PreBindPreFlight: whether `preBind` has work to do. The pod is then nominated for its node meanwhile. */
+  hasWork?(pod: AnyPod): boolean;
   preBind(pod: AnyPod, nodeName: string, signal: AbortSignal, node: AnyNode): Promise<void>;
   /** Unreserve: called if the pod was not bound after all. */
   undo?(pod: AnyPod): Promise<void>;

@@ -137,4 +137,5 @@ const REMEDIES: Readonly<Record<string, string>> = {
   VolumeBinding: 'if its volumes could be used there',
   PodTopologySpread: 'if its spread over zones or nodes were allowed to be less even',
   InterPodAffinity: 'if other pods there, or its rules about them, were different',
+  NodeDeclaredFeatures: "if the node's kubelet had the features that the pod uses",
 };

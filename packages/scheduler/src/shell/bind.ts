@@ -45,6 +45,13 @@ async function isBoundTo(client: KubeClient, pod: AnyPod, nodeName: string): Pro
   }
 }
 
+/** Tells other components, such as an autoscaler, where the pod is about to be bound. */
+export function nominate(client: KubeClient, pod: AnyPod, nominatedNodeName: string): Promise<unknown> {
+  const { name, namespace, uid } = pod.metadata;
+  const patch = { metadata: { uid }, status: { nominatedNodeName } };
+  return client.patch(Pod, { name, namespace }, patch, { subresource: 'status' });
+}
+
 const CLAIM_POLL_MS = 500;
 const CLAIM_TIMEOUT_MS = 10 * 60_000;
 
@@ -72,16 +79,17 @@ async function reserveVolume(
 
 /** Writes the node into claims that wait for their first consumer, and waits until they are bound. */
 export function volumePreBind(client: KubeClient, objects: ClusterObjects, clock: Clock): PreBindPlugin {
+  const openClaims = (pod: AnyPod) =>
+    claimNames(pod).filter((name) => {
+      const claim = objects.volumeClaim(pod.metadata.namespace ?? '', name);
+      return claim !== undefined && (claim.spec?.volumeName ?? '') === '' && waitsForConsumer(claim, objects);
+    });
   return {
     name: 'VolumeBinding',
+    hasWork: (pod) => openClaims(pod).length > 0,
     async preBind(pod, nodeName, signal) {
       const { namespace = '' } = pod.metadata;
-      const open = claimNames(pod).filter((name) => {
-        const claim = objects.volumeClaim(namespace, name);
-        return (
-          claim !== undefined && (claim.spec?.volumeName ?? '') === '' && waitsForConsumer(claim, objects)
-        );
-      });
+      const open = openClaims(pod);
       const node = objects.node(nodeName);
       for (const name of open) {
         const claim = objects.volumeClaim(namespace, name);

@@ -103,6 +103,7 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
     }
     const nominated = pod.status?.nominatedNodeName ?? '';
     if (nominated !== '') nominator.nominate(podInfoOf(pod), nominated);
+    else if (old?.status?.nominatedNodeName) nominator.drop(key);
     sinks.onWaiting?.(pod);
     if (old === undefined) queue.add(pod);
     else queue.update(pod, !isSameForScheduling(old, pod), sinks.nowMs());
@@ -156,6 +157,8 @@ export function nodeEvents(old: AnyNode, node: AnyNode): ClusterEvent[] {
   if (wasCordoned !== isCordoned || !semanticEqual(old.spec?.taints, node.spec?.taints))
     events.push('NodeTaint');
   if (!semanticEqual(old.status?.allocatable, node.status?.allocatable)) events.push('NodeAllocatable');
+  if (!semanticEqual(old.status?.declaredFeatures, node.status?.declaredFeatures))
+    events.push('NodeDeclaredFeature');
   return events;
 }
 

@@ -186,6 +186,10 @@ function rulesByController(): Record<string, PolicyRule[]> {
       allow('get list watch').of('', 'nodes'),
       allow('patch').of('', 'pods/status'),
     ],
+    'podgroup-protection-controller': [
+      allow('get list update watch').of('scheduling.k8s.io', 'podgroups'),
+      allow(READ).of('', 'pods'),
+    ],
     'pv-protection-controller': [allow('get list update watch').of('', 'persistentvolumes')],
     'volumeattributesclass-protection-controller': [
       allow('get list update watch').of('storage.k8s.io', 'volumeattributesclasses'),

@@ -55,6 +55,7 @@ const CONTROLLERS: Readonly<Record<string, string>> = {
   'persistentvolume-binder': 'persistent-volume/controller',
   'persistentvolume-expander': 'volume-expand/controller',
   'pod-garbage-collector': 'pod-gc/controller',
+  'podgroup-protection-controller': 'pod-group-protection/controller',
   'pv-protection-controller': 'volume-protection/controller',
   'pvc-protection-controller': 'volume-protection/controller',
   replicaset: 'replica-set/controller',

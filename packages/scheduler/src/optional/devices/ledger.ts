@@ -217,6 +217,10 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     this.#plan = undefined;
   }
 
+  hasWork(pod: AnyPod): boolean {
+    return this.planFor(pod) !== undefined;
+  }
+
   /** Called synchronously when the pod gets its node, so that its devices are reserved before any request is awaited. */
   async preBind(pod: AnyPod, nodeName: string, signal: AbortSignal, node: AnyNode): Promise<void> {
     const plan = this.planFor(pod);

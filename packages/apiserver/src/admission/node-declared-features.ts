@@ -1,0 +1,33 @@
+import { isSidecar, type Pod, semanticEqual } from '@kubelab/api';
+import type { Lookup } from '../registry/lookup.ts';
+import { type AdmissionPlugin, refused } from './plugin.ts';
+import { nodeOf, resizedPod } from './pod-resize-validator.ts';
+
+/** Rejects a pod update that needs a feature which the pod's node does not list in `status.declaredFeatures`. */
+export function nodeDeclaredFeatureValidator(lookup: Lookup): AdmissionPlugin {
+  return {
+    name: 'NodeDeclaredFeatureValidator',
+    validate(attributes) {
+      const pod = resizedPod(attributes);
+      const required = pod === undefined ? [] : requiredFeatures(pod, attributes.old as Pod);
+      if (pod === undefined || required.length === 0) return undefined;
+      return nodeOf(pod, attributes, lookup).then(({ metadata, status }) => {
+        const missing = required.filter((name) => status?.declaredFeatures?.includes(name) !== true);
+        if (missing.length === 0) return;
+        const why = `pod update requires features ${missing.join(', ')} which are not available on node "${metadata.name}"`;
+        throw refused(attributes, why);
+      });
+    },
+  };
+}
+
+function requiredFeatures({ spec }: Pod, { spec: old }: Pod): string[] {
+  const resizesInitContainer = spec.initContainers?.some(
+    (container, index) =>
+      !isSidecar(container) && !semanticEqual(container.resources, old.initContainers?.[index]?.resources),
+  );
+  return [
+    ...(semanticEqual(spec.resources, old.resources) ? [] : ['InPlacePodLevelResourcesVerticalScaling']),
+    ...(resizesInitContainer === true ? ['InPlacePodVerticalScalingInitContainers'] : []),
+  ];
+}

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PLUGINS } from './plugins.ts';
+
+/** The admission plugins of Kubernetes 1.36 in the order in which they run. Those in parentheses are off by default. */
+const UPSTREAM = `
+  (AlwaysAdmit) (NamespaceAutoProvision) NamespaceLifecycle (NamespaceExists) (LimitPodHardAntiAffinityTopology) LimitRanger
+  ServiceAccount (NodeRestriction) TaintNodesByCondition (AlwaysPullImages) (ImagePolicyWebhook) PodSecurity (PodNodeSelector) Priority
+  DefaultTolerationSeconds (PodTolerationRestriction) (EventRateLimit) (ExtendedResourceToleration) DefaultStorageClass
+  StorageObjectInUseProtection PodGroupProtection (OwnerReferencesPermissionEnforcement) PersistentVolumeClaimResize RuntimeClass
+  CertificateApproval CertificateSigning ClusterTrustBundleAttest CertificateSubjectRestriction DefaultIngressClass
+  (DenyServiceExternalIPs) PodTopologyLabels PodGroupWorkloadExists NodeDeclaredFeatureValidator JobValidation PodResizeValidator
+  MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy ValidatingAdmissionWebhook ResourceQuota (AlwaysDeny)
+`;
+
+test('every admission plugin of Kubernetes 1.36 exists, in the same order and with the same default', () => {
+  assert.deepEqual(
+    PLUGINS.map(({ name, isDefault }) => (isDefault ? name : `(${name})`)),
+    // kubelab enables NodeRestriction, as kubeadm does.
+    UPSTREAM.replace('(NodeRestriction)', 'NodeRestriction').trim().split(/\s+/),
+  );
+});

@@ -1,0 +1,18 @@
+import { type FilterPlugin, unresolvable } from '../core/framework.ts';
+
+/** A pod that uses a recent kubelet feature only fits nodes that list it in `status.declaredFeatures`. */
+export const nodeDeclaredFeatures: FilterPlugin = {
+  name: 'NodeDeclaredFeatures',
+  wakesOn: ['NodeAdd', 'NodeDeclaredFeature'],
+  isNodeLocal: true,
+  filter({ pod: { spec } }) {
+    const restartsAll = [...(spec.initContainers ?? []), ...spec.containers].some(({ restartPolicyRules }) =>
+      restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
+    );
+    if (!restartsAll) return undefined;
+    return ({ node }) =>
+      node.status?.declaredFeatures?.includes('RestartAllContainersOnContainerExits') === true
+        ? undefined
+        : unresolvable("node(s) didn't match Pod's required features");
+  },
+};
