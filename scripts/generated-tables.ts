@@ -5,6 +5,7 @@ import { parse } from 'yaml';
 import { conditionText, GAPS } from '../packages/apiserver/src/unimplemented/gaps.ts';
 import { POD_FIELDS } from '../packages/apiserver/src/versions/gated-rules.ts';
 import { read } from './excerpts.ts';
+import { featureGapRows } from './feature-gap-table.ts';
 
 /** The first row is the header. */
 type Rows = readonly (readonly string[])[];
@@ -35,6 +36,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'dropped-fields': droppedFields,
   'fields-stored-for-others': () => listedAs('stored-for-others'),
   'fields-unused-upstream': () => listedAs('unused-upstream'),
+  'unimplemented-feature-gates': featureGapRows,
   'unimplemented-fields': () => [
     ['Type', 'Field', 'What happens instead', 'Reported by'],
     ...GAPS.map((gap) => [

@@ -17,6 +17,8 @@ export interface FlagSpec {
   readonly isHidden?: boolean;
   /** Why the value, or the words of a list, are refused; undefined when they are well. */
   check?(words: readonly string[]): string | undefined;
+  /** Warnings about the accepted words of a list, which a member logs when it starts. */
+  warnings?(words: readonly string[]): readonly string[];
 }
 
 /** `duration` gives milliseconds, `list` splits at commas (and collects repeats). */

@@ -154,6 +154,8 @@ const spec = {
     if (state?.plan.joined !== undefined)
       throw new UsageError(`${name} is a node of lab "${state.plan.joined.lab}"`, 'another --name');
     for (const notice of config.notices) tell(`${flags.config}: ${notice}`);
+    for (const warning of featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []))
+      tell(`warning: ${warning}`);
     const driver =
       state?.plan.driver ??
       (await usableDriver(wanted.driver, {

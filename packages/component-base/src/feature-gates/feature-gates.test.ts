@@ -1,7 +1,9 @@
-import { deepEqual, equal, throws } from 'node:assert/strict';
+import { deepEqual, equal, match, throws } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseFlags, UsageError } from '../flags.ts';
+import { silentLogger } from '../log.ts';
+import { startMember } from '../member.ts';
 import { FeatureGates, featureGatesFlag } from './feature-gates.ts';
 import { KNOWN_FEATURES } from './known-features.ts';
 
@@ -38,3 +40,21 @@ test('the gates that change something are told to users', () => {
     switching.map(([name, { isDefault }]) => [name, isDefault ? 'on' : 'off']),
   );
 });
+
+const warned: readonly (readonly [string, RegExp])[] = [
+  ['AllBeta=false,AllBeta=true', /^feature gate AllBeta=true has no effect on \d gates/],
+  ['WatchList=false,HPAScaleToZero=true,MemoryQoS=false,PodDeletionCost=true,AllAlpha=false', /^$/],
+  ['MemoryQoS=true', /^feature gate MemoryQoS=true has no effect in kubelab's components$/],
+  ['kube:PodDeletionCost=0', /^feature gate PodDeletionCost=false has no effect/],
+  ['NodeSwap=true', /^feature gate NodeSwap=true is not fully implemented in kubelab\. Containers/],
+  ['AllAlpha=true', /^feature gate AllAlpha=true has no effect on \d\d gates/],
+];
+for (const [settings, warning] of warned) {
+  test(`a component with --feature-gates=${settings} logs ${warning}`, async () => {
+    const warnings: string[] = [];
+    const log = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
+    const member = { name: 'probe', summary: '', flags: featureGatesFlag, start: async () => undefined };
+    await (await startMember(member, [`--feature-gates=${settings}`], { log })).stop();
+    match(warnings.join('\n'), warning);
+  });
+}

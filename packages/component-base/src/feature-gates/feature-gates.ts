@@ -1,5 +1,6 @@
 import type { FlagSpec } from '../flags.ts';
 import type { MetricFamily } from '../metrics-text.ts';
+import { FEATURE_GAPS } from './feature-gaps.ts';
 import { type Feature, type FeatureSpec, KNOWN_FEATURES } from './known-features.ts';
 
 const SPECS: ReadonlyMap<string, FeatureSpec> = new Map(Object.entries(KNOWN_FEATURES));
@@ -63,12 +64,37 @@ function readSetting(setting: string): readonly [name: string, isOn: boolean] {
   return [name, isOn];
 }
 
+/** A warning for each setting that kubelab cannot follow, or that enables an incomplete feature. */
+function gateWarnings(settings: readonly string[]): string[] {
+  const gates = new FeatureGates(settings);
+  const isIgnored = (name: string, { isDefault, switches }: FeatureSpec) =>
+    switches === undefined && gates.enabled(name as Feature) !== isDefault;
+  const wanted = new Map(settings.map(readSetting));
+  return [...wanted].flatMap(([name, isOn]) => {
+    const setting = `feature gate ${name}=${isOn}`;
+    const spec = SPECS.get(name);
+    if (spec === undefined) {
+      const stage = STAGE_SWITCHES[name as keyof typeof STAGE_SWITCHES];
+      const ignored = [...SPECS].filter(
+        ([each, its]) => its.stage === stage && !wanted.has(each) && isIgnored(each, its),
+      );
+      return ignored.length === 0
+        ? []
+        : `${setting} has no effect on ${ignored.length} gates in kubelab's components`;
+    }
+    if (isIgnored(name, spec)) return `${setting} has no effect in kubelab's components`;
+    const gap = isOn ? FEATURE_GAPS[name] : undefined;
+    return gap === undefined ? [] : `${setting} is not fully implemented in kubelab. ${gap}`;
+  });
+}
+
 /** `--feature-gates`, the same for all components. */
 export const featureGatesFlag = {
   'feature-gates': {
     type: 'list',
     default: [],
     description: 'features to turn on or off: Name=true,Other=false; AllAlpha and AllBeta set a whole stage',
+    warnings: gateWarnings,
     check(settings) {
       try {
         settings.forEach(readSetting);

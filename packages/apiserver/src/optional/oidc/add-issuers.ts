@@ -14,6 +14,8 @@ export function addIssuers(authenticator: Authenticator, context: Context<OidcFl
   const issuers = new OidcIssuers(context);
   const anonymousByFlag = authenticator.anonymous;
   const use = ({ jwtIssuers, anonymous }: Authentication) => {
+    if (jwtIssuers.some(({ issuer }) => 'egressSelectorType' in issuer))
+      context.log.warn('egressSelectorType has no effect in kubelab: issuers are reached directly');
     issuers.use(jwtIssuers);
     authenticator.anonymous = anonymous ?? anonymousByFlag;
   };

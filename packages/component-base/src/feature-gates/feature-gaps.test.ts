@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FEATURE_GAPS } from './feature-gaps.ts';
+import { KNOWN_FEATURES } from './known-features.ts';
+
+const words = (text: string): string[] => text.trim().split(/\s+/);
+
+/** kubelab has the behaviour that the gate enables. */
+const IMPLEMENTED = words(`
+  AllowParsingUserUIDFromCertAuth AllowServiceExternalIPs AnonymousAuthConfigurableEndpoints AnyVolumeDataSource
+  AuthorizeNodeWithSelectors AuthorizePodWebsocketUpgradeCreatePermission AuthorizeWithSelectors ClearingNominatedNodeNameAfterBinding
+  ConstrainedImpersonation ContainerRestartRules CPUManagerPolicyBetaOptions CRDObservedGenerationTracking CRDValidationRatcheting
+  CSIServiceAccountTokenSecrets CustomResourceFieldSelectors DeploymentReplicaSetTerminatingReplicas DisableNodeKubeProxyVersion
+  DRAAdminAccess DRAConsumableCapacity DRADeviceBindingConditions DRADeviceTaints DRAExtendedResource DRAPartitionableDevices
+  DRAPrioritizedList DRAResourceClaimDeviceStatus DRAResourceClaimGranularStatusAuthorization DynamicResourceAllocation
+  ExecProbeTimeout ExtendWebSocketsToKubelet GracefulNodeShutdown HostnameOverride HPAConfigurableTolerance ImageMaximumGCAge ImageVolume
+  InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScaling InPlacePodVerticalScalingInitContainers JobBackoffLimitPerIndex
+  JobManagedBy JobPodReplacementPolicy JobSuccessPolicy KubeletFineGrainedAuthz KubeletPodResourcesDynamicResources
+  KubeletPodResourcesGet KubeletPodResourcesListUseActivePods LogarithmicScaleDown LoggingBetaOptions MatchLabelKeysInPodAffinity
+  MatchLabelKeysInPodTopologySpread MatchLabelKeysInPodTopologySpreadSelectorMerge MultiCIDRServiceAllocator
+  MutablePodResourcesForSuspendedJobs MutableSchedulingDirectivesForSuspendedJobs MutatingAdmissionPolicy NFTablesProxyMode
+  NodeDeclaredFeatures NodeInclusionPolicyInPodTopologySpread NodeLogQuery NominatedNodeNameForExpectation OpenAPIEnums
+  OrderedNamespaceDeletion PodDeletionCost PodLevelResources PodLifecycleSleepAction PodLifecycleSleepActionAllowZero
+  PodObservedGenerationTracking PodReadyToStartContainersCondition PodSchedulingReadiness PodTopologyLabelsAdmission
+  PortForwardWebsockets PreferSameTrafficDistribution ProcMountType RecoverVolumeExpansionFailure RelaxedDNSSearchValidation
+  RelaxedEnvironmentVariableValidation RelaxedServiceNameValidation ReloadKubeletClientCAFile ReloadKubeletServerCertificateFile
+  RemoteRequestHeaderUID ResourceHealthStatus ResourceHealthStatusMessage RestartAllContainersOnContainerExits RetryGenerateName
+  RotateKubeletServerCertificate SchedulerQueueingHints SeparateTaintEvictionController ServiceAccountNodeAudienceRestriction
+  ServiceAccountTokenJTI ServiceAccountTokenNodeBinding ServiceAccountTokenNodeBindingValidation ServiceAccountTokenPodNodeInfo
+  ServiceCIDRStatusFieldWiping SidecarContainers StatefulSetSemanticRevisionComparison StorageVersionHash StrictIPCIDRValidation
+  StructuredAuthenticationConfiguration TokenRequestServiceAccountUIDValidation TranslateStreamCloseWebsocketRequests
+  VolumeAttributesClass WatchList
+`);
+
+/** The gate selects an algorithm or a library inside upstream's components. It affects only their speed, logs and metrics. */
+const INTERNAL = words(`
+  AtomicFIFO BtreeWatchCache ClientsAllowTLSCacheGC ConsistentListFromCache ContextualLogging DeclarativeValidation
+  DeclarativeValidationBeta DetectCacheInconsistency DisableAllocatorDualWrite InformerResourceVersion InOrderInformers
+  InOrderInformersBatchProcess ListFromCacheSnapshot OpportunisticBatching PLEGOnDemandRelist ResilientWatchCacheInitialization
+  SchedulerAsyncPreemption SchedulerPopFromBackoffQ SizeBasedListCostEstimate StorageNamespaceIndex StreamingCollectionEncodingToJSON
+  StreamingCollectionEncodingToProtobuf UnlockWhileProcessingFIFO WatchCacheInitializationPostStartHook WatchListClient
+`);
+
+test('every gate that is on by default is implemented, internal to upstream, or a documented gap', () => {
+  const enabled = Object.entries(KNOWN_FEATURES).flatMap(([name, { isDefault }]) => (isDefault ? name : []));
+  assert.deepEqual(
+    [...IMPLEMENTED, ...INTERNAL, ...Object.keys(FEATURE_GAPS)].toSorted(),
+    enabled.toSorted(),
+  );
+});

@@ -1,0 +1,62 @@
+/** What kubelab lacks of the features that Kubernetes 1.36 enables by default. `feature-gaps.test.ts` accounts for all other gates. */
+const CONFIG = 'The kubelet logs a warning if its configuration sets';
+const STALE =
+  'The controller waits up to five minutes for its cache to show its own writes, and then acts on stale data.';
+const WINDOWS = 'There are no Windows nodes.';
+const TOPOLOGY = `The topology manager has no options. ${CONFIG} \`topologyManagerPolicyOptions\`.`;
+const SELINUX = 'Volumes are not relabeled or mounted with an SELinux context.';
+
+export const FEATURE_GAPS: Readonly<Record<string, string>> = {
+  AggregatedDiscoveryRemoveBetaType: 'Aggregated discovery is still served as `v2beta1` too.',
+  APIResponseCompression: 'Only OpenAPI documents are compressed.',
+  APIServerIdentity: 'API servers have no identity Lease in `kube-system`.',
+  APIServerTracing: '`--tracing-config-file` is rejected. Use `kubelab trace` instead.',
+  ClientsAllowCARotation: 'Components read the CA file of their kubeconfig only when they start.',
+  ComponentFlagz: 'Only API servers serve `/flagz`.',
+  ComponentStatusz: 'Only API servers serve `/statusz`.',
+  ContainerCheckpoint: 'The kubelet has no `/checkpoint` endpoint.',
+  CPUManagerPolicyOptions: 'The option `prefer-align-cpus-by-uncorecache` is rejected.',
+  CustomCPUCFSQuotaPeriod: `The period is always 100 ms. ${CONFIG} \`cpuCFSQuotaPeriod\`.`,
+  DisableCPUQuotaWithExclusiveCPUs: 'Containers with exclusive CPUs keep their CPU quota.',
+  DRASchedulerFilterTimeout:
+    'Allocation stops after 50,000 steps. The scheduler logs a warning if `filterTimeout` is set.',
+  EnvFiles: 'The kubelet does not read `fileKeyRef`.',
+  ExternalServiceAccountTokenSigner: '`--service-account-signing-endpoint` is rejected.',
+  GracefulNodeShutdownBasedOnPodPriority: `${CONFIG} \`shutdownGracePeriodByPodPriority\`.`,
+  KubeletCgroupDriverFromCRI: 'The kubelet always uses the `cgroupfs` driver.',
+  KubeletCrashLoopBackOffMax: `${CONFIG} \`crashLoopBackOff\`.`,
+  KubeletEnsureSecretPulledImages:
+    'A pod can use any image that is already on its node, without pull credentials.',
+  KubeletPSI: 'The kubelet reports no pressure stall information.',
+  KubeletSeparateDiskGC: 'There are no `containerfs` eviction signals.',
+  KubeletServiceAccountTokenForCredentialProviders:
+    'There are no image credential providers, and their flags are rejected.',
+  KubeletTracing: `${CONFIG} \`tracing\`.`,
+  MutableCSINodeAllocatableCount: 'The kubelet does not refresh the volume limit in a CSINode periodically.',
+  NodeSwap: `Containers with a memory limit never use swap. ${CONFIG} \`memorySwap\`.`,
+  PreventStaticPodAPIReferences:
+    'Only service accounts and Secret, ConfigMap, projected and claim volumes are rejected.',
+  RecursiveReadOnlyMounts: 'Nodes do not report support in `status.runtimeHandlers`.',
+  SELinuxChangePolicy: SELINUX,
+  SELinuxMountReadWriteOncePod: SELINUX,
+  StaleControllerConsistencyDaemonSet: STALE,
+  StaleControllerConsistencyJob: STALE,
+  StaleControllerConsistencyReplicaSet: STALE,
+  StaleControllerConsistencyStatefulSet: 'The controller does not wait for its cache to show its own writes.',
+  StructuredAuthenticationConfigurationEgressSelector:
+    'Issuers are reached directly. The API server logs a warning if `egressSelectorType` is set.',
+  StructuredAuthenticationConfigurationJWKSMetrics:
+    'There are no metrics about fetching the keys of JWT issuers.',
+  SupplementalGroupsPolicy: 'Nodes that run real containers reject pods with the policy `Strict`.',
+  SystemdWatchdog: 'The kubelet does not notify systemd.',
+  TopologyManagerPolicyBetaOptions: TOPOLOGY,
+  TopologyManagerPolicyOptions: TOPOLOGY,
+  UnauthenticatedHTTP2DOSMitigation: 'HTTP/2 connections stay open after an unauthenticated request.',
+  UnknownVersionInteroperabilityProxy:
+    'API servers do not proxy to each other, and `--peer-ca-file` is rejected.',
+  UserNamespacesSupport:
+    '`hostUsers: false` needs Docker with `userns-remap`. The API server warns about it.',
+  WinDSR: WINDOWS,
+  WindowsGracefulNodeShutdown: WINDOWS,
+  WinOverlay: WINDOWS,
+};
