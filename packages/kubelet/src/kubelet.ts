@@ -30,6 +30,7 @@ export interface Kubelet {
   readonly volumes: VolumeManager;
   /** Probe results, for `/metrics/probes`. */
   readonly probes: Tally;
+  readonly terminations: Tally;
   /** Runs until the signal is aborted. The pods keep running. `onJoined` is called when the node is registered and knows its pods. */
   run(signal: AbortSignal, onJoined?: () => void): Promise<void>;
   /** To be called before the node ends. Resolves when its pods have ended or their time is over. */
@@ -133,6 +134,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     pods: workers,
     volumes,
     probes: prober.outcomes,
+    terminations: statuses.terminations,
     run,
     shutDown: (periods) => shutDown({ ...context, reporter, statuses }, periods),
   };

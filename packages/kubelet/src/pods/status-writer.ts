@@ -1,7 +1,8 @@
 import { getCondition, isStatus, Pod, semanticEqual } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import type { Clock, Logger } from '@kubelab/component-base';
+import { type Clock, type Logger, Tally } from '@kubelab/component-base';
 import { isOwnCondition, mergeConditions } from '../core/pod-conditions.ts';
+import { newTerminations } from '../core/terminations.ts';
 import type { PodObject, PodStatus } from '../core/types.ts';
 
 interface Pending {
@@ -34,6 +35,10 @@ const CLEARABLE = [
  *   STATUS-5  conditions of others stay as they are in the API, also those that the kubelet has not seen yet
  */
 export class StatusWriter {
+  readonly terminations = new Tally(
+    'kubelet_terminated_containers_total',
+    'Containers that have terminated.',
+  );
   readonly #client: KubeClient;
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -56,6 +61,8 @@ export class StatusWriter {
 
   set(pod: PodObject, status: PodStatus): void {
     const { uid } = pod.metadata;
+    for (const labels of newTerminations(this.#pending.get(uid)?.status ?? pod.status, status))
+      this.terminations.add(labels);
     const entry = this.#pending.get(uid) ?? {
       pod,
       status,

@@ -14,7 +14,7 @@ import { startServer } from './server.ts';
 /** Opens the kubelet's port: at once with a given certificate, and otherwise as soon as the cluster has issued one. */
 export async function servePort(
   context: ComponentContext<typeof kubeletFlags> & KubeletOptions,
-  { pods, probes, volumes }: Kubelet,
+  { pods, probes, terminations, volumes }: Kubelet,
 ): Promise<void> {
   const { clock, facts, fatal, flags, log, onStop, signal } = context;
   const { nodeName, size } = facts;
@@ -29,6 +29,7 @@ export async function servePort(
     machine: { cpu: size.cpuMillis / 1000, memoryBytes: size.memoryBytes },
     startedAtMs: clock.now(),
     probes,
+    terminations,
     requests,
     features: new FeatureGates(flags['feature-gates']),
     pods: () => pods.pods(),
@@ -41,6 +42,8 @@ export async function servePort(
       ...context,
       metrics,
       requests,
+      // Logging is synchronous, so a kubelet whose log is blocked does not answer at all.
+      checks: { log: () => true, syncloop: () => pods.isRuntimeUp },
       configuration: kubeletConfiguration(flags, facts.quantities.capacity),
       nodeLogs: logPlaces(flags),
       certFile: flags['tls-cert-file'] ?? issued,

@@ -60,6 +60,7 @@ describe('the kubelet’s port', () => {
   let stranger: KeyPair;
   let forged: KeyPair;
   let client: FakeKubeClient;
+  let isSyncing = true;
   const logged: string[] = [];
 
   before(async () => {
@@ -118,6 +119,7 @@ describe('the kubelet’s port', () => {
       machine: { cpu: 4, memoryBytes: 2 ** 32 },
       startedAtMs: 0,
       probes: new Tally('prober_probe_total', 'Probes'),
+      terminations: new Tally('kubelet_terminated_containers_total', 'Terminations'),
       requests,
       volumeUsage: async () => [],
       pods: () => [pod],
@@ -125,6 +127,7 @@ describe('the kubelet’s port', () => {
     server = await startServer({
       metrics,
       requests,
+      checks: { syncloop: () => isSyncing },
       configuration: { maxPods: 20 },
       nodeLogs: { folder: join(folder, 'log'), removedPods: join(folder, 'log/removed-pods') },
       flags: { address: '127.0.0.1', port: 0, 'client-ca-file': await file('ca.crt', ca.cert) },
@@ -214,15 +217,24 @@ describe('the kubelet’s port', () => {
       ['a token with the right', 200, undefined, 'friend'],
     ];
     for (const [title, want, who, token] of cases) {
-      assert.equal((await get('/pods', who, token)).code, want, title);
+      for (const path of ['/pods', '/healthz', '/healthz/ping', '/metrics/slis'])
+        assert.equal((await get(path, who, token)).code, want, `${title}: ${path}`);
     }
-    for (const path of ['/healthz', '/healthz/ping', '/healthz/syncloop'])
-      assert.deepEqual(await get(path), { code: 200, body: 'ok' }, path);
-    assert.match((await get('/healthz?verbose')).body, /^\[\+\]ping ok\n/);
     assert.deepEqual(
       ['/stats/summary', '/metrics', '/exec/a/b/c', '/pods', '/configz?x'].map(subresourcesOf),
       [['stats'], ['metrics'], ['proxy'], ['pods', 'proxy'], ['configz', 'proxy']],
     );
+  });
+
+  test('/healthz runs the checks, and /metrics/slis reports their results', async () => {
+    assert.deepEqual(await get('/healthz/syncloop', apiServer), { code: 200, body: 'ok' });
+    assert.match((await get('/healthz?verbose', apiServer)).body, /^\[\+\]ping ok\n/);
+    isSyncing = false;
+    assert.equal((await get('/healthz', apiServer)).code, 500);
+    isSyncing = true;
+    const { body } = await get('/metrics/slis', apiServer);
+    assert.match(body, /^kubernetes_healthcheck\{name="syncloop",type="healthz"\} 0$/m);
+    assert.match((await get('/metrics', apiServer)).body, /^# TYPE kubelet_terminated_containers_total /m);
   });
 
   test('the configuration, and the pods that the runtime has', async () => {

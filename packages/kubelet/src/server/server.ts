@@ -10,6 +10,7 @@ import {
   type Logger,
   METRICS_CONTENT_TYPE,
   metricsText,
+  runHealthChecks,
   type Tally,
 } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
@@ -35,6 +36,8 @@ export interface KubeletServerOptions {
   readonly requests: Tally;
   /** Shown as `/configz`. */
   readonly configuration: Readonly<Record<string, unknown>>;
+  /** The checks of `/healthz`. */
+  readonly checks: Readonly<Record<string, () => boolean>>;
   readonly authorizer: Authorizer;
   readonly clock: Clock;
   readonly log: Logger;
@@ -42,7 +45,7 @@ export interface KubeletServerOptions {
   find(namespace: string, name: string): PodObject | undefined;
 }
 
-/** The kubelet's port: logs, exec, attach, pods and stats. Only health checks are open to everyone. */
+/** The kubelet's port: logs, exec, attach, pods and stats. Every request is authorized. */
 export async function startServer(options: KubeletServerOptions): Promise<Server> {
   const first = certificates(options);
   const server = createServer({
@@ -101,11 +104,6 @@ async function serve(
   try {
     const url = new URL(request.url ?? '/', 'https://kubelet');
     countRequest(options.requests, request.method, url.pathname);
-    const health = healthOf(url);
-    if (health !== undefined) {
-      sendText(response, 200, health);
-      return;
-    }
     const decision = await options.authorizer.decide(request);
     if (decision.type !== 'allowed') {
       sendText(response, decision.type === 'unauthorized' ? 401 : 403, decisionText(decision));
@@ -139,7 +137,10 @@ async function route(
 ): Promise<void> {
   const { runtime } = options;
   const [what, namespace, podName, container] = pathOf(url);
-  if (what === 'pods') {
+  if (what === 'healthz') {
+    const { code, text } = runHealthChecks(options.checks, url, options.metrics.health);
+    sendText(response, code, text);
+  } else if (what === 'pods') {
     sendJson(response, podList(options.pods()));
   } else if (what === 'runningpods') {
     sendJson(response, podList(runningPods(await runtime.listPods())));
@@ -210,16 +211,6 @@ async function dialPod(runtime: Runtime, pod: PodObject, port: number): Promise<
     const where = `error forwarding port ${port} to pod ${name}, uid ${uid}`;
     throw new Error(`${where}: ${errorMessage(error)}`, { cause: error });
   }
-}
-
-const CHECKS = ['ping', 'log', 'syncloop'];
-
-/** The text of `/healthz`, `/healthz?verbose` or `/healthz/ping`; undefined for other paths. A process that answers is well. */
-function healthOf({ pathname, searchParams }: URL): string | undefined {
-  const [, first, check = ''] = pathname.split('/');
-  if (first !== 'healthz' || (check !== '' && !CHECKS.includes(check))) return undefined;
-  if (check !== '' || !searchParams.has('verbose')) return 'ok';
-  return `${CHECKS.map((name) => `[+]${name} ok\n`).join('')}healthz check passed\n`;
 }
 
 function podList(items: readonly object[]): object {

@@ -1,5 +1,6 @@
 import {
   type Clock,
+  HealthMetrics,
   type Logger,
   type MetricFamily,
   processMetrics,
@@ -26,6 +27,8 @@ export interface MetricsDeps {
   readonly startedAtMs: number;
   /** Counts probe results. */
   readonly probes: Tally;
+  /** Counts terminated containers. */
+  readonly terminations: Tally;
   /** Counts the requests to this port. */
   readonly requests: Tally;
   readonly features?: FeatureGates;
@@ -35,6 +38,7 @@ export interface MetricsDeps {
 
 /** Serves `/stats/summary` and all paths below `/metrics`. */
 export class MetricsEndpoints {
+  readonly health = new HealthMetrics();
   readonly #deps: MetricsDeps;
   /** Undefined on a hollow node, whose containers count as using what they request. */
   readonly #meters: { readonly sampler: StatsSampler; readonly disk: DiskMetrics } | undefined;
@@ -82,6 +86,8 @@ export class MetricsEndpoints {
       }
       case 'probes':
         return [probes.family];
+      case 'slis':
+        return this.health.families;
       default:
         return undefined;
     }
@@ -115,6 +121,7 @@ export class MetricsEndpoints {
       family('kubelet_running_containers', 'Number of containers currently running', byState),
       ...(await this.#volumes.families(this.#deps.pods())),
       requests.family,
+      this.#deps.terminations.family,
       ...(this.#deps.features === undefined ? [] : [this.#deps.features.metrics]),
       ...processMetrics(),
     ];

@@ -1,0 +1,28 @@
+import type { PodObject } from './types.ts';
+
+type Status = PodObject['status'];
+
+const CONTAINER_TYPES = [
+  ['init_container', 'initContainerStatuses'],
+  ['container', 'containerStatuses'],
+  ['ephemeral_container', 'ephemeralContainerStatuses'],
+] as const;
+
+/** The labels of `kubelet_terminated_containers_total` for each container that has terminated between two statuses of a pod. */
+export function newTerminations(before: Status, after: Status): Record<string, string>[] {
+  const known = terminationsOf(before);
+  return [...terminationsOf(after)].filter(([run]) => !known.has(run)).map(([, labels]) => labels);
+}
+
+/** A container that restarts immediately shows its termination only in `lastState`. */
+function terminationsOf(status: Status): Map<string, Record<string, string>> {
+  const found = new Map<string, Record<string, string>>();
+  for (const [type, field] of CONTAINER_TYPES)
+    for (const { name, state, lastState } of status?.[field] ?? [])
+      for (const end of [lastState?.terminated, state?.terminated]) {
+        if (end === undefined) continue;
+        const labels = { container_type: type, exit_code: String(end.exitCode), reason: end.reason ?? '' };
+        found.set(`${name}/${end.containerID}`, labels);
+      }
+  return found;
+}
