@@ -17,6 +17,8 @@ export type AccessAttributes =
 export interface ReviewClients {
   readonly tokenClient?: KubeClient | undefined;
   readonly accessClient?: KubeClient | undefined;
+  /** Without `--client-ca-file`, trust the client CA that the API server publishes. */
+  readonly looksUpClientCa?: boolean | undefined;
 }
 
 const CACHE_MS = 10_000;

@@ -8,7 +8,8 @@ import type { ReviewClients } from './delegated-auth.ts';
 export const delegationFlags = {
   'authentication-kubeconfig': {
     type: 'string',
-    description: 'kubeconfig for the TokenReviews that authenticate callers; default: --kubeconfig',
+    description:
+      'kubeconfig for authenticating callers: TokenReviews and the cluster’s client CA; default: --kubeconfig',
   },
   'authorization-kubeconfig': {
     type: 'string',
@@ -34,6 +35,7 @@ export async function reviewClients(context: Context): Promise<ReviewClients> {
     return client;
   };
   return {
+    looksUpClientCa: true,
     tokenClient: await open(flags['authentication-kubeconfig']),
     accessClient: await open(flags['authorization-kubeconfig']),
   };

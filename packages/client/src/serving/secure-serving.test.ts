@@ -1,12 +1,19 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:https';
 import { test } from 'node:test';
+import { ConfigMap } from '@kubelab/api';
 import { metricsText, realClock, silentLogger, Tally } from '@kubelab/component-base';
-import { freePort } from '@kubelab/component-base/testing';
+import { FakeClock, freePort } from '@kubelab/component-base/testing';
+import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { FakeKubeClient } from '../testing/index.ts';
 import { serveSecurely } from './secure-serving.ts';
 
-function get(port: number, path: string, token?: string): Promise<{ code: number; text: string }> {
+function get(
+  port: number,
+  path: string,
+  token?: string,
+  pair?: KeyPair,
+): Promise<{ code: number; text: string }> {
   return new Promise((resolve, reject) => {
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
     const asked = request({
@@ -14,6 +21,7 @@ function get(port: number, path: string, token?: string): Promise<{ code: number
       port,
       path,
       headers,
+      ...pair,
       rejectUnauthorized: false,
       agent: false,
     });
@@ -95,4 +103,31 @@ test('tokens and access are reviewed by the clients that are given for each', as
   });
   t.after(stop);
   assert.equal((await get(port, '/metrics', 'any')).code, 200);
+});
+
+test('client certificates are checked against the CA that the API server publishes, also after a change', async (t) => {
+  const admin = { commonName: 'admin', organizations: ['system:masters'], usages: ['client' as const] };
+  const [first, second] = [await createAuthority('a', Date.now()), await createAuthority('b', Date.now())];
+  const pairs = await Promise.all([first, second].map((ca) => issueCertificate(ca, admin, Date.now())));
+  const client = new FakeKubeClient();
+  const clock = new FakeClock();
+  const port = await freePort();
+  const files = {
+    'tls-cert-file': undefined,
+    'tls-private-key-file': undefined,
+    'client-ca-file': undefined,
+  };
+  const flags = { 'bind-address': '127.0.0.1', 'secure-port': port, ...files };
+  const options = { name: 'kube-scheduler', flags, client, clock, log: silentLogger, metrics: () => '' };
+  t.after(await serveSecurely({ ...options, looksUpClientCa: true }));
+  const codes = async () => {
+    await clock.advance(10_000);
+    return Promise.all(pairs.map(async (pair) => (await get(port, '/metrics', undefined, pair)).code));
+  };
+  assert.deepEqual(await codes(), [401, 401]);
+  const metadata = { namespace: 'kube-system', name: 'extension-apiserver-authentication' };
+  client.seed(ConfigMap, { metadata, data: { 'client-ca-file': first.cert } });
+  assert.deepEqual(await codes(), [200, 401]);
+  await client.patch(ConfigMap, metadata, { data: { 'client-ca-file': second.cert } }, { type: 'merge' });
+  assert.deepEqual(await codes(), [401, 200]);
 });

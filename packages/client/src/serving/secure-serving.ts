@@ -18,6 +18,7 @@ import {
 } from '@kubelab/component-base';
 import { IDLE_CONNECTION } from '@kubelab/component-base/http';
 import type { KubeClient } from '../types.ts';
+import { publishedClientCa } from './client-ca.ts';
 import { DelegatedAuth, type ReviewClients } from './delegated-auth.ts';
 
 /** The flags for a component's own port, with upstream's names. */
@@ -76,7 +77,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   if (flags['secure-port'] === 0) return () => undefined;
   const auth = new DelegatedAuth(options);
   const slis = new HealthMetrics();
-  let https: Promise<HttpsServer> | undefined;
+  let https: Promise<() => Promise<HttpsServer>> | undefined;
   const sockets = new Set<Socket>();
   // The TLS server, and possibly a new certificate, are only created for the first connection. They take time during the start, and most
   // processes never get a request.
@@ -88,14 +89,16 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
       options,
       (request, response) => void answer(options, auth, slis, request, response),
     );
-    https.then(
-      (server) => server.emit('connection', socket),
-      (err: unknown) => {
-        https = undefined;
-        log.error('no TLS on the metrics port', { err });
-        socket.destroy();
-      },
-    );
+    https
+      .then((current) => current())
+      .then(
+        (server) => server.emit('connection', socket),
+        (err: unknown) => {
+          https = undefined;
+          log.error('no TLS on the metrics port', { err });
+          socket.destroy();
+        },
+      );
   });
   await listen(port, { port: flags['secure-port'], host: flags['bind-address'] });
   log.info('serving health and metrics', { address: flags['bind-address'], port: flags['secure-port'] });
@@ -105,18 +108,33 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   };
 }
 
+/** Resolves with a function that returns the server, after it has been given the current client CA. */
 async function httpsServer(
-  { name, flags, clock }: ServingOptions,
+  { name, flags, clock, log, client, tokenClient = client, looksUpClientCa }: ServingOptions,
   serve: (request: IncomingMessage, response: ServerResponse) => void,
-): Promise<HttpsServer> {
+): Promise<() => Promise<HttpsServer>> {
   const { 'tls-cert-file': certFile, 'tls-private-key-file': keyFile, 'client-ca-file': caFile } = flags;
   const pair =
     certFile === undefined || keyFile === undefined
       ? await selfSigned(name, clock)
       : { cert: readFileSync(certFile), key: readFileSync(keyFile) };
-  const ca = caFile === undefined ? {} : { ca: readFileSync(caFile), requestCert: true };
-  const tls = { ...pair, ...ca, rejectUnauthorized: false, minVersion: 'TLSv1.2' } as const;
-  return createHttpsServer({ ...tls, ...IDLE_CONNECTION }, serve);
+  const lookUp =
+    caFile === undefined && looksUpClientCa ? publishedClientCa(tokenClient, clock, log) : undefined;
+  // An empty list trusts no certificate, whereas Node's default would trust the public authorities.
+  let ca = caFile === undefined ? '' : readFileSync(caFile, 'utf8');
+  const context = () => ({ ...pair, ca: ca === '' ? [] : ca, minVersion: 'TLSv1.2' }) as const;
+  const requestCert = caFile !== undefined || lookUp !== undefined;
+  const server = createHttpsServer(
+    { ...context(), ...IDLE_CONNECTION, requestCert, rejectUnauthorized: false },
+    serve,
+  );
+  return async () => {
+    const current = lookUp === undefined ? ca : ((await lookUp()) ?? '');
+    if (current === ca) return server;
+    ca = current;
+    server.setSecureContext(context());
+    return server;
+  };
 }
 
 async function selfSigned(name: string, clock: Clock) {
