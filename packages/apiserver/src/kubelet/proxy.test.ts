@@ -5,6 +5,7 @@ import { createServer, request as httpsRequest, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
+import { MEMBERS_SCHEDULER } from '@kubelab/api';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { WebSocket } from 'ws';
@@ -269,3 +270,17 @@ for (const [title, path, code, message] of REFUSED) {
     assert.match(answer.text, message);
   });
 }
+
+test('the API server serves a port forward to a member pod itself, and reports a missing address', async () => {
+  const pods = '/api/v1/namespaces/ns/pods';
+  await api.make(pods, pod('member', { nodeName: 'control-plane', schedulerName: MEMBERS_SCHEDULER }));
+  const url = `wss://127.0.0.1:${port}${pods}/member/portforward?ports=10259`;
+  const client = new WebSocket(url, ['v4.channel.k8s.io'], { ca: ca.cert, ...admin });
+  let text = '';
+  client.on('message', (data: Buffer) => {
+    text += data.toString();
+    if (text.includes('member')) client.close();
+  });
+  await once(client, 'close');
+  assert.match(text, /pod member represents a process without an address of its own/);
+});

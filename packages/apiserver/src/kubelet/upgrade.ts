@@ -1,8 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { errors, isMemberPod, isPodTerminal, queryBoolean } from '@kubelab/api';
-import { refuseUpgrade } from '@kubelab/streams';
+import { errors, isMemberPod, isPodTerminal, type Pod, queryBoolean } from '@kubelab/api';
+import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
 import { BEARER_PROTOCOL } from '../authn/bearer.ts';
+import { dialMember } from '../proxy/dial-address.ts';
 import type { Call } from '../registry/call.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import type { KubeletClient, Refusal, Upgraded } from './client.ts';
@@ -30,7 +31,13 @@ export async function connectToKubelet(
 ): Promise<void> {
   const { lookup, kubelets } = deps;
   const { raw } = connection;
-  const { path, nodeName } = await target(call, lookup);
+  const pod = await podOf(lookup, call.info);
+  if (isMemberPod(pod) && call.info.subresource === 'portforward') {
+    const ports = kubeletOptions(call.query, true).getAll('port');
+    const dial = (port: number) => dialMember(pod, port, call.request.signal);
+    return acceptPortForward(raw, connection.socket, connection.head, { ports, dial });
+  }
+  const { path, nodeName } = target(call, pod);
   const what = { method: raw.method ?? 'GET', path, headers: passedHeaders(raw) };
   const backend = await kubelets.upgrade(kubeletOf(nodeName, lookup), what, call.request.signal);
   relay(connection, backend);
@@ -61,11 +68,10 @@ export function relay(
   socket.pipe(backend.socket);
 }
 
-async function target(call: Call, lookup: Lookup): Promise<{ path: string; nodeName: string }> {
+function target(call: Call, pod: Pod): { path: string; nodeName: string } {
   const { info, query } = call;
   const subresource = info.subresource;
   const isForward = subresource === 'portforward';
-  const pod = await podOf(lookup, info);
   if (isMemberPod(pod))
     throw errors.badRequest(`pod ${info.name} represents a process of the lab, which is in no container`);
   if (!pod.spec.nodeName) throw errors.badRequest(`pod ${info.name} does not have a host assigned`);

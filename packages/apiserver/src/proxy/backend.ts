@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import { connect as connectTcp, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { Endpoints, errors, Pod, Service } from '@kubelab/api';
@@ -8,6 +7,7 @@ import { kubeletOf, podOf } from '../kubelet/locate.ts';
 import type { Random } from '@kubelab/component-base';
 import type { Call } from '../registry/call.ts';
 import type { Lookup } from '../registry/lookup.ts';
+import { dialAddress } from './dial-address.ts';
 import { podDialer } from './dial-pod.ts';
 
 /** The destination of a proxied request. */
@@ -27,8 +27,6 @@ interface Target {
   readonly name: string;
   readonly port: string;
 }
-
-const CONNECT_TIMEOUT_MS = 10_000;
 
 /** Parses `web`, `web:8080` or `https:web:8443`. Throws 400. */
 export function parseTarget(text: string, kind: string): Target {
@@ -116,16 +114,4 @@ function portNumber(text: string): number {
   if (!/^\d{1,5}$/.test(text) || port < 1 || port > 65_535)
     throw errors.badRequest(`invalid port ${JSON.stringify(text)}`);
   return port;
-}
-
-/** Upstream refuses these addresses too, because users could reach services that are only for the API server's own machine. */
-const FORBIDDEN_ADDRESS = /^(127\.|0\.|169\.254\.|22[4-9]\.|23\d\.|::1?$|fe[89ab].:|ff)/i;
-
-async function dialAddress(host: string, port: number, signal: AbortSignal): Promise<Duplex> {
-  if (isIP(host) === 0 || FORBIDDEN_ADDRESS.test(host)) throw errors.badRequest('address not allowed');
-  const socket = connectTcp({ host, port, signal, noDelay: true, timeout: CONNECT_TIMEOUT_MS });
-  socket.once('timeout', () => socket.destroy(new Error('connect timed out')));
-  await once(socket, 'connect');
-  socket.setTimeout(0);
-  return socket;
 }

@@ -1,9 +1,10 @@
 import type { Duplex } from 'node:stream';
-import type { DeepReadonly, Pod } from '@kubelab/api';
+import { type DeepReadonly, isMemberPod, type Pod } from '@kubelab/api';
 import { forwardedConnection, PORT_FORWARD_PROTOCOL, SpdyConnection } from '@kubelab/streams';
 import type { KubeletClient } from '../kubelet/client.ts';
 import { kubeletOf } from '../kubelet/locate.ts';
 import type { Lookup } from '../registry/lookup.ts';
+import { dialMember } from './dial-address.ts';
 
 /** Connects to a port of a pod. */
 export type DialPod = (pod: DeepReadonly<Pod>, port: number, signal: AbortSignal) => Promise<Duplex>;
@@ -13,7 +14,9 @@ export type DialPod = (pod: DeepReadonly<Pod>, port: number, signal: AbortSignal
  * reported by the stream.
  */
 export function podDialer(deps: { readonly kubelets: KubeletClient; readonly lookup: Lookup }): DialPod {
-  return async ({ metadata, spec }, port, signal) => {
+  return async (pod, port, signal) => {
+    if (isMemberPod(pod)) return dialMember(pod, port, signal);
+    const { metadata, spec } = pod;
     if (!spec.nodeName) throw new Error(`pod ${metadata.name} does not have a host assigned`);
     const place = [metadata.namespace ?? '', metadata.name].map((part) => encodeURIComponent(part)).join('/');
     const headers = {
