@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
+import { realClock } from '@kubelab/component-base';
 import { Harness, pod } from '../testing/harness.ts';
 import { MemoryStore } from '../testing/memory-store.ts';
 
@@ -86,4 +88,56 @@ test('a Service that becomes a load balancer is charged for the difference', asy
   );
   assert.equal((await api.ask(`PATCH ${NS}/services/b`, { body, type })).code, 403);
   assert.deepEqual(await usedOf(api, 'q'), { 'services.loadbalancers': '1' });
+});
+
+test('an update that moves a pod into a scope is charged', async (t) => {
+  const api = await Harness.start();
+  t.after(() => api.stop());
+  await api.namespace('team');
+  await quota(api, 'terminating', { pods: '1' }, { pods: '0' }, { scopes: ['Terminating'] });
+  const limit = (name: string, activeDeadlineSeconds: number) =>
+    api.ask(`PATCH ${NS}/pods/${name}`, {
+      body: { spec: { activeDeadlineSeconds } },
+      type: 'application/merge-patch+json',
+    });
+  for (const name of ['a', 'b']) await api.make(`${NS}/pods`, pod(name));
+  assert.deepEqual([(await limit('a', 60)).code, (await limit('a', 30)).code], [200, 200]);
+  assert.deepEqual(await usedOf(api, 'terminating'), { pods: '1' });
+  assert.match((await limit('b', 60)).json.message, /exceeded quota: terminating/);
+});
+
+test('a write waits for the status of a new or changed quota, but only once if there is no controller', async (t) => {
+  let sleeps = 0;
+  let aheadMs = 0;
+  const api = await Harness.start({
+    clock: {
+      ...realClock,
+      monotonic: () => realClock.monotonic() + aheadMs,
+      sleep: (ms, signal) => (sleeps++, realClock.sleep(ms, signal)),
+    },
+  });
+  t.after(() => api.stop());
+  await api.namespace('team');
+  const patch = (path: string, body: object) =>
+    api.ask(`PATCH ${NS}/resourcequotas/${path}`, { body, type: 'application/merge-patch+json' });
+  /** Creates a pod, and runs `meanwhile` before the response. */
+  const create = async (name: string, meanwhile: () => unknown) => {
+    await api.ask(`GET ${NS}/resourcequotas`);
+    const answer = api.ask(`POST ${NS}/pods`, { body: pod(name) });
+    await setTimeout(100);
+    await meanwhile();
+    return (await answer).code;
+  };
+  const count = (pods: string) => () =>
+    patch('q/status', { status: { hard: { pods }, used: { pods: '0' } } });
+  await api.make(`${NS}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard: { pods: '0' } } });
+  assert.equal(await create('a', count('0')), 403);
+  await patch('q', { spec: { hard: { pods: '5' } } });
+  assert.equal(await create('a', count('5')), 201);
+
+  await patch('q', { spec: { hard: { pods: '9' } } });
+  assert.equal(await create('b', () => (aheadMs += 5000)), 201);
+  sleeps = 0;
+  await api.make(`${NS}/pods`, pod('c'));
+  assert.equal(sleeps, 0);
 });

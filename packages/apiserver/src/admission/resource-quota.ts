@@ -12,6 +12,7 @@ import {
   quotaUsage,
   ResourceQuota,
   resourceListText,
+  semanticEqual,
 } from '@kubelab/api';
 import { storageKey } from '@kubelab/api/server';
 import type { Clock } from '@kubelab/component-base';
@@ -19,6 +20,10 @@ import { type CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { type Lookup, served } from '../registry/lookup.ts';
 import type { Amendment } from '../registry/objects.ts';
 import { type AdmissionPlugin, type Attributes, type Charge, refused } from './plugin.ts';
+
+/** How long a write waits for the controller to put a quota's new limits into its status. */
+const STATUS_WAIT_MS = 5000;
+const STATUS_POLL_MS = 20;
 
 /**
  * Enforces the quotas of a namespace.
@@ -31,19 +36,47 @@ export function resourceQuotaAdmission(deps: {
   readonly clock: Clock;
   /** Resolves when the cache is as new as the store. */
   readonly upToDate: () => Promise<void>;
+  readonly flags: { readonly envtest: boolean };
 }): AdmissionPlugin {
-  const { lookup, clock, upToDate } = deps;
+  const { lookup, clock, upToDate, flags } = deps;
   const turns = new Turns();
+  /** Limits for which a write has waited in vain, so that only one write is delayed while the controller is down. */
+  const overdue = new Set<string>();
+
+  /** Only the limits in the status are enforced, so an object that directly follows its quota would otherwise escape it. */
+  async function waitForStatus({ namespace, resource }: Attributes): Promise<void> {
+    const deadline = clock.monotonic() + STATUS_WAIT_MS;
+    for (;;) {
+      const pending = lookup
+        .list(ResourceQuota, namespace)
+        .filter(({ spec }) => quotaNamesOf(resource, Object.keys(spec?.hard ?? {})).length > 0)
+        .filter(({ spec, status }) => !semanticEqual(spec?.hard, status?.hard))
+        .map(({ metadata, spec }) => JSON.stringify([metadata.uid, spec?.hard]))
+        .filter((limits) => !overdue.has(limits));
+      if (pending.length === 0) return;
+      if (clock.monotonic() < deadline) await clock.sleep(STATUS_POLL_MS);
+      else for (const limits of pending) overdue.add(limits);
+    }
+  }
+
   return {
     name: 'ResourceQuota',
     async charge(attributes) {
-      const { namespace, resource, subresource, object, operation } = attributes;
+      const { namespace, resource, subresource, object, old, operation } = attributes;
       if (namespace === '' || object === undefined || !isCounted(resource)) return undefined;
-      const counts = operation === 'CREATE' ? subresource === '' : countsUpdates(resource, subresource);
-      if (!counts || lookup.list(ResourceQuota, namespace).length === 0) return undefined;
+      const quotas = lookup.list(ResourceQuota, namespace);
+      const entersScope = (quota: ResourceQuota) =>
+        old !== undefined && isInScope(quota, resource, object) && !isInScope(quota, resource, old);
+      const counts =
+        operation === 'CREATE'
+          ? subresource === ''
+          : countsUpdates(resource, subresource) || quotas.some(entersScope);
+      if (!counts || quotas.length === 0) return undefined;
       const settle = await turns.take(namespace);
       try {
         await upToDate();
+        // envtest has no controllers.
+        if (!flags.envtest) await waitForStatus(attributes);
         const amend = lookup
           .cache(ResourceQuota)
           .list(`${namespace}/`)
@@ -83,7 +116,8 @@ function addUsage(entry: CacheEntry, attributes: Attributes, object: KubeObject,
   const exceeded = Object.keys(asked).filter(
     (counted) => compareQuantities(next[counted] ?? '0', hard[counted] ?? '0') > 0,
   );
-  if (exceeded.length > 0) {
+  // A status reports what has already happened, so it is counted but not rejected.
+  if (exceeded.length > 0 && attributes.subresource !== 'status') {
     const only = (list: Readonly<Record<string, string | number>>) =>
       resourceListText(maskList(list, exceeded));
     const figures = `requested: ${only(asked)}, used: ${only(used)}, limited: ${only(hard)}`;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConfigMap, Pod, ResourceQuota } from '@kubelab/api';
+import { ConfigMap, PersistentVolumeClaim, Pod, ResourceQuota } from '@kubelab/api';
+import { must } from '@kubelab/component-base';
 import { startHarness } from '../testing/harness.ts';
 import { resourceQuotaController } from './controller.ts';
 
@@ -57,4 +58,70 @@ test('a pod that was admitted before a new quota had its status, and stored afte
   await client.create(Pod, pod('late', '1Gi'));
   await pass(2000);
   assert.deepEqual(used(), { pods: '1' });
+});
+
+test('usage is released when an update shrinks an object or moves it out of a scope', async (t) => {
+  const signal = new AbortController();
+  const { client, pass, stop } = await startHarness((deps) => [resourceQuotaController(deps, signal.signal)]);
+  t.after(() => {
+    stop();
+    signal.abort();
+  });
+  client.served.push(PersistentVolumeClaim);
+  const named = (name: string) => ({ name, namespace: 'team' });
+  const gold = { scopeName: 'VolumeAttributesClass', operator: 'In', values: ['gold'] };
+  const usedAfter = async (write: Promise<unknown>, name: string) => {
+    await write;
+    await pass(3000);
+    return Object.values(
+      client.objects(ResourceQuota).find(({ metadata }) => metadata.name === name)?.status?.used ?? {},
+    );
+  };
+  const storedPod = () => must(client.objects(Pod)[0]);
+  const storedClaim = () => must(client.objects(PersistentVolumeClaim)[0]);
+  const running = (memory: string) => ({
+    containerStatuses: [
+      {
+        name: 'c',
+        image: 'x',
+        imageID: '',
+        ready: true,
+        restartCount: 0,
+        resources: { requests: { memory } },
+      },
+    ],
+  });
+
+  await client.create(Pod, pod('a', '1Gi'));
+  await client.updateStatus(Pod, { ...storedPod(), status: running('1Gi') });
+  const spec = { hard: { 'requests.memory': '4Gi' }, scopes: ['NotTerminating'] };
+  assert.deepEqual(await usedAfter(client.create(ResourceQuota, { metadata: named('pods'), spec }), 'pods'), [
+    '1Gi',
+  ]);
+  assert.deepEqual(await usedAfter(client.update(Pod, { ...storedPod(), spec: asking('512Mi') }), 'pods'), [
+    '1Gi',
+  ]);
+  assert.deepEqual(
+    await usedAfter(client.updateStatus(Pod, { ...storedPod(), status: running('512Mi') }), 'pods'),
+    ['512Mi'],
+  );
+  const terminating = { ...asking('512Mi'), activeDeadlineSeconds: 60 };
+  assert.deepEqual(await usedAfter(client.update(Pod, { ...storedPod(), spec: terminating }), 'pods'), ['0']);
+
+  await client.create(PersistentVolumeClaim, {
+    metadata: named('data'),
+    spec: { volumeAttributesClassName: 'silver' },
+  });
+  const modified = (name: string) =>
+    client.updateStatus(PersistentVolumeClaim, {
+      ...storedClaim(),
+      status: { currentVolumeAttributesClassName: name },
+    });
+  await modified('gold');
+  const claims = { hard: { persistentvolumeclaims: '1' }, scopeSelector: { matchExpressions: [gold] } };
+  assert.deepEqual(
+    await usedAfter(client.create(ResourceQuota, { metadata: named('gold'), spec: claims }), 'gold'),
+    ['1'],
+  );
+  assert.deepEqual(await usedAfter(modified('silver'), 'gold'), ['0']);
 });

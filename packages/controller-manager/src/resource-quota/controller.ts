@@ -1,15 +1,17 @@
 /**
  * ResourceQuota controller — updates the limits and the usage in each quota's status. The API servers increase `used` when they create
- * objects; this controller reduces it after objects were deleted or pods have ended.
+ * objects; this controller reduces it after objects were deleted, have shrunk or have left a scope.
  * Reads: resourcequotas, pods (cache); what a quota counts (live). Writes: resourcequotas/status.
  * Invariants
  *   RQ-1  the usage is counted from lists that are newer than the quota's version that is updated, so that no usage added meanwhile is lost
  */
 import {
   addLists,
+  type DeepReadonly,
   isInScope,
-  isPodTerminal,
+  type KubeObject,
   maskList,
+  type NamedResource,
   objectKey,
   parseGroupVersion,
   Pod,
@@ -22,7 +24,7 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { discover, objectsOf } from '../shared/discovery.ts';
-import { DeletionMonitors } from './monitors.ts';
+import { UsageMonitors } from './monitors.ts';
 
 /** Many deletions often come together, and are counted once. */
 const COLLECT_MS = 200;
@@ -38,8 +40,16 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
   const pods = informers.of(Pod);
   let countAgain: (namespace: string) => void = () => undefined;
   let countAllAgain: () => void = () => undefined;
-  const monitors = new DeletionMonitors(deps, signal, {
-    onDelete: (namespace) => countAgain(namespace),
+  /** Changes whenever the object counts differently for one of the quotas in its namespace. */
+  const footprint = (type: NamedResource, object: DeepReadonly<KubeObject>): string => {
+    const relevant = quotas.byNamespace(object.metadata.namespace ?? '');
+    if (relevant.length === 0) return '';
+    const scopes = relevant.map((quota) => [quota.metadata.name, isInScope(quota, type, object)]);
+    return JSON.stringify([quotaUsage(type, object, clock.now()), scopes]);
+  };
+  const monitors = new UsageMonitors(deps, signal, {
+    footprint,
+    onChange: (namespace) => countAgain(namespace),
     onNotServed: () => countAllAgain(),
   });
 
@@ -62,7 +72,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       });
       pods.addHandler({
         onUpdate: (old, pod) => {
-          if (isPodTerminal(pod) && !isPodTerminal(old)) countAgain(pod.metadata.namespace ?? '');
+          if (footprint(Pod, old) !== footprint(Pod, pod)) countAgain(pod.metadata.namespace ?? '');
         },
         onDelete: (pod) => countAgain(pod.metadata.namespace ?? ''),
       });

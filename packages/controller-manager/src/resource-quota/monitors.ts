@@ -3,13 +3,15 @@ import { type ControllerDeps, Reflector, type ReflectorStore } from '@kubelab/cl
 import type { ServedType } from '../shared/discovery.ts';
 
 interface Handlers {
-  readonly onDelete: (namespace: string) => void;
+  readonly footprint: (type: ServedType, object: KubeObject) => string;
+  /** An object was deleted, or its footprint has changed. */
+  readonly onChange: (namespace: string) => void;
   /** A watched version is no longer served. Its watch has ended, and the next `follow` starts a new one. */
   readonly onNotServed: () => void;
 }
 
-/** Watches the resources that a quota counts. Only the namespace of each object is kept. */
-export class DeletionMonitors {
+/** Watches the resources that a quota counts. Only the namespace and footprint of each object are kept. */
+export class UsageMonitors {
   readonly #deps: ControllerDeps;
   readonly #signal: AbortSignal;
   readonly #handlers: Handlers;
@@ -30,39 +32,49 @@ export class DeletionMonitors {
       this.#watched.get(name)?.stop.abort();
       const stop = new AbortController();
       this.#watched.set(name, { version: type.version, stop });
-      const places = new Places(this.#handlers.onDelete, () => {
+      const store = new Footprints(type, this.#handlers, () => {
         stop.abort();
         this.#watched.delete(name);
         this.#handlers.onNotServed();
       });
       const signal = AbortSignal.any([stop.signal, this.#signal]);
-      void new Reflector(this.#deps.client, type, places, this.#deps).run(signal);
+      void new Reflector(this.#deps.client, type, store, this.#deps).run(signal);
     }
   }
 }
 
-class Places implements ReflectorStore<KubeObject> {
-  #namespaces = new Map<string, string>();
-  readonly #onDelete: (namespace: string) => void;
+class Footprints implements ReflectorStore<KubeObject> {
+  readonly #known = new Map<string, { readonly namespace: string; readonly footprint: string }>();
+  readonly #type: ServedType;
+  readonly #handlers: Handlers;
   readonly notServed: () => void;
 
-  constructor(onDelete: (namespace: string) => void, notServed: () => void) {
-    this.#onDelete = onDelete;
+  constructor(type: ServedType, handlers: Handlers, notServed: () => void) {
+    this.#type = type;
+    this.#handlers = handlers;
     this.notServed = notServed;
   }
 
   replace(objects: readonly KubeObject[]): void {
-    const before = this.#namespaces;
-    this.#namespaces = new Map(objects.map(({ metadata }) => [metadata.uid, metadata.namespace ?? '']));
-    for (const [uid, namespace] of before) if (!this.#namespaces.has(uid)) this.#onDelete(namespace);
+    const present = new Set(objects.map(({ metadata }) => metadata.uid));
+    for (const [uid, { namespace }] of this.#known) if (!present.has(uid)) this.#forget(uid, namespace);
+    for (const object of objects) this.upsert(object);
   }
 
-  upsert({ metadata }: KubeObject): void {
-    this.#namespaces.set(metadata.uid, metadata.namespace ?? '');
+  upsert(object: KubeObject): void {
+    const { uid, namespace = '' } = object.metadata;
+    const footprint = this.#handlers.footprint(this.#type, object);
+    const before = this.#known.get(uid)?.footprint ?? footprint;
+    this.#known.set(uid, { namespace, footprint });
+    if (before !== footprint) this.#handlers.onChange(namespace);
   }
 
   remove({ metadata }: KubeObject): void {
-    this.#namespaces.delete(metadata.uid);
-    this.#onDelete(metadata.namespace ?? '');
+    this.#forget(metadata.uid, metadata.namespace ?? '');
+  }
+
+  #forget(uid: string, namespace: string): void {
+    this.#known.delete(uid);
+    this.#handlers.onChange(namespace);
   }
 }

@@ -1,7 +1,7 @@
 import type { PersistentVolumeClaim } from '../../../generated/types.ts';
 import type { DeepReadonly } from '../../../helpers/deep-readonly.ts';
 import type { QuotaRules } from '../../../kind-rules.ts';
-import type { MutableResourceList } from '../../../quota/resource-list.ts';
+import { maxOfLists, type MutableResourceList } from '../../../quota/resource-list.ts';
 import { matchesName } from '../../shared/quota.ts';
 
 const CLASS_MARK = '.storageclass.storage.k8s.io/';
@@ -11,12 +11,23 @@ export const persistentVolumeClaimQuota: QuotaRules<PersistentVolumeClaim> = {
   growsThrough: '',
   usage: claimUsage,
   concerns: (name) => name === 'requests.storage' || name.includes(CLASS_MARK),
-  isInScope: ({ spec }, { scopeName, operator, values }) =>
-    scopeName === 'VolumeAttributesClass' && matchesName(spec?.volumeAttributesClassName, operator, values),
+  isInScope: (claim, { scopeName, operator, values }) =>
+    scopeName === 'VolumeAttributesClass' &&
+    classesOf(claim).some((name) => matchesName(name, operator, values)),
 };
 
-function claimUsage({ spec, metadata }: DeepReadonly<PersistentVolumeClaim>): MutableResourceList {
-  const storage = spec?.resources?.requests?.['storage'];
+/** While its volume is being modified, a claim counts for both the old and the new class. */
+function classesOf({ spec, status }: DeepReadonly<PersistentVolumeClaim>): (string | undefined)[] {
+  const names = [
+    spec?.volumeAttributesClassName,
+    status?.currentVolumeAttributesClassName,
+    status?.modifyVolumeStatus?.targetVolumeAttributesClassName,
+  ].filter(Boolean);
+  return names.length === 0 ? [undefined] : names;
+}
+
+function claimUsage({ spec, status, metadata }: DeepReadonly<PersistentVolumeClaim>): MutableResourceList {
+  const { storage } = maxOfLists(spec?.resources?.requests, status?.allocatedResources);
   const usage: MutableResourceList = {};
   if (storage !== undefined) usage['requests.storage'] = String(storage);
   const storageClass =

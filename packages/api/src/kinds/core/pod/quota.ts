@@ -37,7 +37,7 @@ export const podQuota: QuotaRules<Pod> = {
 /** The usage of a pod. One that has ended only counts as an object. */
 function podUsage(pod: SeenPod, nowMs: number): MutableResourceList {
   if (isPodTerminal(pod) || isPastGrace(pod, nowMs)) return {};
-  const usage = computeUsage(podTotal(pod.spec, 'requests'), podTotal(pod.spec, 'limits'));
+  const usage = computeUsage(podTotal(pod, 'requests'), podTotal(pod, 'limits'));
   return { pods: '1', ...usage };
 }
 
@@ -49,13 +49,17 @@ function isPastGrace({ metadata }: SeenPod, nowMs: number): boolean {
 }
 
 /** All containers with the sidecars, or one init container with the sidecars before it. Resources of the pod as a whole replace the sum. */
-function podTotal(spec: SeenSpec, side: Side): MutableResourceList {
+function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
+  const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+  // Until a resize has taken effect, a container counts with the larger of its old and new amounts.
+  const amountsOf = ({ name, resources }: DeepReadonly<Container>) =>
+    maxOfLists(resources?.[side], statuses.find((one) => one.name === name)?.resources?.[side]);
   let running: MutableResourceList = {};
-  for (const container of spec.containers) running = addLists(running, container.resources?.[side]);
+  for (const container of spec.containers) running = addLists(running, amountsOf(container));
   let sidecars: MutableResourceList = {};
   let starting: MutableResourceList = {};
   for (const container of spec.initContainers ?? []) {
-    const own = addLists(sidecars, container.resources?.[side]);
+    const own = addLists(sidecars, amountsOf(container));
     if (isSidecar(container)) sidecars = own;
     starting = maxOfLists(starting, own);
   }
