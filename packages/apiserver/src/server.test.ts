@@ -412,7 +412,7 @@ test('before the first load probes are answered, and nobody is turned away: 503'
     });
     return response.code;
   };
-  assert.equal(await codeFor('/livez', undefined), 200);
+  assert.equal(await codeFor('/livez', undefined), 500);
   assert.equal(await codeFor('/readyz', undefined), 500);
   assert.equal(await codeFor('/api/v1/nodes', 'system:kube-scheduler'), 503);
 });

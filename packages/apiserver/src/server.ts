@@ -25,6 +25,7 @@ import { createFlowController } from './flow-control/create-flow-controller.ts';
 import { KubeletClient } from './kubelet/client.ts';
 import { createMetrics } from './non-resource/create-metrics.ts';
 import { NonResourceHandler } from './non-resource/handler.ts';
+import { ServerState } from './non-resource/health-checks.ts';
 import { nonResourceRoutes } from './non-resource/routes.ts';
 import { PARTS } from './optional/parts.ts';
 import { Pipeline } from './pipeline.ts';
@@ -65,7 +66,7 @@ const CONVERSION_SECONDS_MAX = 30;
 function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, released?: ReleasedSettings) {
   const { clock, random } = deps;
   const context = { ...deps, flags, released, features: new FeatureGates(flags['feature-gates']) };
-  const state = { isBootstrapped: false, isStopping: false };
+  const state = new ServerState();
 
   // 1. Storage: the store, and one cache of all its objects.
   const base = { ...context, ...createStorage(deps.store, context) };
@@ -172,6 +173,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     audit,
     pipeline,
     masterService,
+    aggregator,
     workers,
   };
 }
@@ -234,7 +236,7 @@ export class ApiServer {
     return this.#parts.authorities();
   }
   get isBootstrapped(): boolean {
-    return this.#parts.state.isBootstrapped;
+    return this.#parts.state.done.has('bootstrap');
   }
   get isStopping(): boolean {
     return this.#parts.state.isStopping;
@@ -256,24 +258,30 @@ export class ApiServer {
   async load(): Promise<void> {
     await this.#joined;
     await this.objects.cache.start();
+    if (this.objects.cache.isLoaded) this.#parts.state.done.add('cache');
   }
 
   /** Creates the objects that every cluster has, and starts the work in the background. After that and `hook`, `/readyz` succeeds. */
   async bootstrap(hook?: () => Promise<void> | undefined): Promise<void> {
-    const { store, objects, masterService, workers, state, signal, log } = this.#parts;
+    const { store, objects, masterService, aggregator, workers, state, signal, log } = this.#parts;
     const ensure = new Ensure(objects);
     await ensure.all([
       ...wantedBasics(this.#parts),
       ...wantedPolicy(),
       ...wantedAuthentication(this.authorities),
     ]);
+    state.done.add('defaultObjects');
     await repairClaims(store, objects);
     signal.throwIfAborted();
     await masterService.start(ensure);
+    state.done.add('kubernetesService');
+    await aggregator.register();
+    state.done.add('localApiServices');
     signal.throwIfAborted();
     for (const worker of workers) worker.start();
+    state.done.add('workers');
     await hook?.();
-    state.isBootstrapped = true;
+    state.done.add('bootstrap');
     log.info('bootstrapped');
   }
 

@@ -8,6 +8,8 @@ export interface Logger {
   info(msg: string, fields?: LogFields): void;
   debug(msg: string, fields?: LogFields): void;
   child(fields: LogFields): Logger;
+  /** Whether lines are being lost, because an output has been failing for too long. */
+  isDropping?(): boolean;
 }
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
@@ -15,7 +17,12 @@ export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /** Where lines go: a file's path, a descriptor (2: stderr), or an object that takes them. */
-export type LogOutput = string | number | { write(line: string): void };
+export type LogOutput = string | number | Sink;
+
+interface Sink {
+  write(line: string): void;
+  isDropping?(): boolean;
+}
 
 /** Lines that could not be written are kept up to this size; later ones are dropped. */
 const UNWRITTEN_BYTES_MAX = 1 << 20;
@@ -30,6 +37,7 @@ export function createLogger(
   outputs: readonly LogOutput[] = [2],
 ): Logger {
   const sinks = outputs.map((output) => (typeof output === 'object' ? output : sinkOf(output)));
+  const isDropping = () => sinks.some((sink) => sink.isDropping?.() === true);
   const loggerWith = (common: LogFields): Logger => {
     const at = (own: LogLevel): Logger['info'] => {
       if (LEVELS.indexOf(own) > LEVELS.indexOf(level)) return () => undefined;
@@ -39,7 +47,7 @@ export function createLogger(
       };
     };
     const child = (fields: LogFields) => loggerWith({ ...common, ...fields });
-    return { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug'), child };
+    return { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug'), child, isDropping };
   };
   return loggerWith({ component });
 }
@@ -74,11 +82,16 @@ function fieldsOf(error: Error): LogFields {
 }
 
 /** Each line is written before the call returns, so that the last one of a process is not lost. */
-function sinkOf(output: string | number): { write(line: string): void } {
+function sinkOf(output: string | number): Sink {
   if (typeof output === 'string') mkdirSync(dirname(output), { recursive: true });
   const fd = typeof output === 'string' ? openSync(output, 'a') : output;
   let unwritten = Buffer.alloc(0);
   return {
+    isDropping() {
+      // The output may work again, although nothing has been logged since.
+      this.write('');
+      return unwritten.length >= UNWRITTEN_BYTES_MAX;
+    },
     write(line) {
       if (unwritten.length < UNWRITTEN_BYTES_MAX) unwritten = Buffer.concat([unwritten, Buffer.from(line)]);
       while (unwritten.length > 0) {

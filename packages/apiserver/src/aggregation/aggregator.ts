@@ -76,6 +76,12 @@ export class Aggregator {
     this.#documents = new RemoteDocuments(deps.objects.clock);
   }
 
+  /** Creates the APIServices of this server's own group versions. After `start`, they are kept up to date. */
+  async register(): Promise<void> {
+    await this.#registerOwn();
+    await this.#deps.objects.upToDate();
+  }
+
   start(): void {
     this.#deps.objects.cache.onChange(() => {
       const versions = `${this.#cache.version} ${this.#deps.served.version}`;

@@ -9,7 +9,8 @@ import type { Storage } from '../registry/create-storage.ts';
 import { jsonBody, textBody } from '../respond/body.ts';
 import { discoveryRoutes } from './discovery.ts';
 import type { NonResourceRoute } from './handler.ts';
-import { type HealthCheck, healthRoutes } from './health.ts';
+import { healthRoutes } from './health.ts';
+import { healthChecks, type ServerState } from './health-checks.ts';
 import { issuerRoutes } from './issuer.ts';
 import { openapiRoutes } from './openapi.ts';
 import { versionRoute } from './version.ts';
@@ -22,7 +23,7 @@ export interface RoutesDeps extends Context<ApiServerFlags>, Storage {
   readonly limiter: FlowController;
   readonly aggregator: Aggregator;
   readonly tokens: ServiceAccountTokens;
-  readonly state: { readonly isBootstrapped: boolean; readonly isStopping: boolean };
+  readonly state: ServerState;
 }
 
 /** These are not listed at `/`, as in upstream. */
@@ -41,20 +42,13 @@ function flowControlRoutes(limiter: FlowController): NonResourceRoute[] {
 
 /** All paths without a resource, in the order in which they are tried. */
 export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
-  const { flags, objects, served, aggregator, metrics, tokens, clock, limiter, state, features } = deps;
-  const checks: HealthCheck[] = [
-    { name: 'ping', in: ['livez', 'readyz'], isOk: () => true },
-    { name: 'informer-sync', in: ['readyz'], isOk: () => objects.cache.isSynced },
-    { name: 'poststarthook/rbac/bootstrap-roles', in: ['readyz'], isOk: () => state.isBootstrapped },
-    { name: 'kms-providers', in: ['livez', 'readyz'], isOk: () => deps.store.hasKeys !== false },
-    { name: 'shutdown', in: ['readyz'], isOk: () => !state.isStopping },
-  ];
+  const { flags, served, aggregator, metrics, tokens, clock, limiter, features } = deps;
   const address = () => `${deps.address}:${flags['secure-port']}`;
   const flagTexts = Object.fromEntries(
     Object.entries(flags).map(([name, value = '']) => [name, String(value)]),
   );
   const routes: NonResourceRoute[] = [
-    ...healthRoutes(checks),
+    ...healthRoutes(healthChecks(deps)),
     versionRoute(),
     ...discoveryRoutes(address, served, aggregator),
     ...openapiRoutes(clock, served, aggregator),

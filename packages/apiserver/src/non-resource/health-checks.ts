@@ -1,0 +1,81 @@
+import type { Context } from '../context.ts';
+import type { Storage } from '../registry/create-storage.ts';
+import type { HealthCheck } from './health.ts';
+
+const ETCD_TIMEOUT_MS = 2000;
+
+/** The steps of the server's startup, each with upstream's post-start hooks whose work it does. A hook passes once its step is done. */
+const HOOKS = {
+  /** One cache replaces all informers, and admission reads from it. Loading it also serves the existing custom resources. */
+  cache: [
+    'start-apiserver-admission-initializer',
+    'generic-apiserver-start-informers',
+    'storage-readiness',
+    'start-apiextensions-informers',
+    'crd-informer-synced',
+    'start-kube-aggregator-informers',
+  ],
+  defaultObjects: [
+    'start-system-namespaces-controller',
+    'priority-and-fairness-config-producer',
+    'scheduling/bootstrap-system-priority-classes',
+    'start-cluster-authentication-info-controller',
+  ],
+  kubernetesService: ['bootstrap-controller'],
+  localApiServices: ['kube-apiserver-autoregistration'],
+  /** The aggregator is one worker, which registers APIServices, checks their availability and fetches their OpenAPI documents. */
+  workers: [
+    'start-service-ip-repair-controllers',
+    'start-apiextensions-controllers',
+    'apiservice-registration-controller',
+    'apiservice-status-local-available-controller',
+    'apiservice-status-remote-available-controller',
+    'apiservice-openapi-controller',
+  ],
+  /** The roles exist earlier, but the server is not ready before the components in its process have started. */
+  bootstrap: ['rbac/bootstrap-roles'],
+};
+
+export class ServerState {
+  /** The steps of the startup that are done. */
+  readonly done = new Set<keyof typeof HOOKS>();
+  isStopping = false;
+}
+
+export function healthChecks(
+  deps: Context<unknown> & Storage & { readonly state: ServerState },
+): HealthCheck[] {
+  const { objects, store, log, state } = deps;
+  const done: ReadonlySet<string> = state.done;
+  const hooks = Object.entries(HOOKS).flatMap(([step, names]) =>
+    names.map((name) => ({ name: `poststarthook/${name}`, isOk: () => done.has(step) })),
+  );
+  const etcd = etcdProbe(deps);
+  return [
+    { name: 'ping', isOk: () => true },
+    { name: 'log', isOk: () => log.isDropping?.() !== true },
+    { name: 'etcd', isOk: etcd },
+    { name: 'etcd-readiness', isForReadiness: true, isOk: etcd },
+    { name: 'informer-sync', isForReadiness: true, isOk: () => objects.cache.isSynced },
+    ...hooks,
+    { name: 'autoregister-completion', isOk: () => state.done.has('localApiServices') },
+    { name: 'kms-providers', isOk: () => store.hasKeys !== false },
+    { name: 'shutdown', isForReadiness: true, isOk: () => !state.isStopping },
+  ];
+}
+
+/** A linearizable read, which fails without a quorum. Concurrent checks share one, because they need no credentials. */
+function etcdProbe({ objects, clock }: Context<unknown> & Storage): () => Promise<boolean> {
+  let running: Promise<boolean> | undefined;
+  return () =>
+    (running ??= new Promise<boolean>((resolve) => {
+      const timer = clock.setTimer(ETCD_TIMEOUT_MS, () => resolve(false));
+      void objects.cache
+        .storeRevision()
+        .then(
+          () => resolve(true),
+          () => resolve(false),
+        )
+        .finally(() => timer.cancel());
+    }).finally(() => (running = undefined)));
+}
