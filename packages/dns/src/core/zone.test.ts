@@ -147,3 +147,13 @@ suite('cluster zone', () => {
     assert.equal(reverseName('web.default'), undefined);
   });
 });
+
+test('a headless Service is answered if its EndpointSlice has null for its ports or endpoints', () => {
+  const answer = (nulls: object) => {
+    const slices = () => [{ ...slice, ...nulls }];
+    const zone = { domain: 'cluster.local', ttl: 5 };
+    return answerFromZone({ ...view, slices }, zone, 'db.default.svc.cluster.local', 'A').kind;
+  };
+  assert.equal(answer({ ports: null }), 'answer');
+  assert.equal(answer({ ports: null, endpoints: null }), 'unknown');
+});

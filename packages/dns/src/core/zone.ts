@@ -215,9 +215,8 @@ function endpointsOf({ view, service }: ServiceContext): NamedEndpoint[] {
       addressType === 'IPv4' || addressType === 'IPv6'
         ? (endpoints ?? []).filter((endpoint) => all || isEndpointReady(endpoint))
         : [];
-    // An endpoint is also known if the Service has no ports.
-    const known =
-      ports === undefined || ports.length === 0 ? [{ name: '', port: 0, protocol: 'TCP' }] : ports;
+    // An endpoint is also known if the Service has no ports, which the API sends as null.
+    const known = !ports?.length ? [{ name: '', port: 0, protocol: 'TCP' }] : ports;
     return ready.flatMap(({ addresses, hostname }) =>
       known.map((port) => ({
         label: hostname ?? dashedAddress(addresses[0] ?? ''),
