@@ -272,7 +272,7 @@ test('the resources of a pod as a whole can be resized, but not removed', async 
   });
   assert.match(
     (await resize(null)).json.message,
-    /spec.resources.requests: Forbidden: resource requests cannot be removed/,
+    /spec.resources: Forbidden: pod-level resources cannot be removed/,
   );
 });
 

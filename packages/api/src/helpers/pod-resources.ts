@@ -5,7 +5,14 @@
  *          sidecars before it
  */
 import type { PodSpec, ResourceRequirements } from '../generated/types.ts';
-import { bytesOf, compareQuantities, cpuMillis } from '../quantity.ts';
+import {
+  bytesOf,
+  canonicalQuantity,
+  compareQuantities,
+  cpuMillis,
+  quantityOfBytes,
+  quantityOfMillis,
+} from '../quantity.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 import { ownValue } from './own-value.ts';
 import { isSidecar } from './pods.ts';
@@ -27,6 +34,13 @@ export function resourceAmounts(quantities: Quantities): ResourceAmounts {
 
 export function amountOf(resource: string, quantity: string | number): number {
   return resource === 'cpu' ? cpuMillis(quantity) : bytesOf(quantity);
+}
+
+/** The reverse of `amountOf`. The suffix is binary or decimal, whichever gives the shorter text. */
+export function quantityOf(resource: string, amount: number): string {
+  if (resource === 'cpu') return quantityOfMillis(amount);
+  const [binary, decimal] = [quantityOfBytes(amount), canonicalQuantity(amount)];
+  return binary.length <= decimal.length ? binary : decimal;
 }
 
 /** RES-1, plus the runtime's overhead. Resources of the pod as a whole replace the sum. */

@@ -195,7 +195,7 @@ function formatCpu(millis: number): string {
 }
 
 /** Invalid quantities were already reported, and cannot be added up. */
-function hasBadAmounts({ containers, initContainers, resources }: PodSpec): boolean {
+export function hasBadAmounts({ containers, initContainers, resources }: PodSpec): boolean {
   const all = [resources, ...[...(containers ?? []), ...(initContainers ?? [])].map((one) => one.resources)];
   return all
     .flatMap((one) => [...Object.values(one?.requests ?? {}), ...Object.values(one?.limits ?? {})])

@@ -1,5 +1,7 @@
 import type { Pod, PodSpec, ResourceRequirements } from '../../../generated/types.ts';
+import { podRequests, quantityOf } from '../../../helpers/pod-resources.ts';
 import { defaultHostPorts, defaultPodSpec } from '../../shared/pod-template/defaults.ts';
+import { hasBadAmounts } from '../../shared/resources.ts';
 
 /** Defaults that only apply to pods and not to templates: requests equal to limits, and service links. */
 export function defaultPod(pod: Pod): void {
@@ -19,16 +21,13 @@ function requestWhatIsLimited(resources: ResourceRequirements | undefined): void
   resources.requests = { ...resources.limits, ...resources.requests };
 }
 
-/** Resources for which the pod as a whole has limits but no container has requests: the pod's requests equal its limits. */
+/** If the pod as a whole has limits, its requests default to the total of its containers' requests, or else to its limits. */
 function defaultPodLevelRequests(spec: PodSpec): void {
-  const { resources } = spec;
-  if (resources?.limits === undefined) return;
-  const asked = [...spec.containers, ...(spec.initContainers ?? [])].flatMap((container) =>
-    Object.keys(container.resources?.requests ?? {}),
-  );
-  for (const [name, limit] of Object.entries(resources.limits)) {
-    if (asked.includes(name)) continue;
-    resources.requests ??= {};
-    resources.requests[name] ??= limit;
-  }
+  const { resources, containers = [], initContainers } = spec;
+  if (resources === undefined || Object.keys(resources.limits ?? {}).length === 0 || hasBadAmounts(spec))
+    return;
+  const totals = Object.entries(podRequests({ spec: { containers, initContainers } }))
+    .filter(([name]) => name === 'cpu' || name === 'memory')
+    .map(([name, amount]) => [name, quantityOf(name, amount)] as const);
+  resources.requests = { ...resources.limits, ...Object.fromEntries(totals), ...resources.requests };
 }

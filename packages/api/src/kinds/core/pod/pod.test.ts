@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { applyDefaults, prepareForCreate } from '../../../steps/prepare.ts';
 import { fieldErrorMessage } from '../../../field-errors.ts';
+import type { Pod } from '../../../generated/types.ts';
 import type { KubeObject } from '../../../meta.ts';
 import { validate } from '../../../steps/validate.ts';
+import { keepToResources } from './strategy.ts';
+import { validatePod } from './validation.ts';
 
 const PODS = { group: '', resource: 'pods', namespaced: true, hasStatus: true };
 const JOBS = { group: 'batch', resource: 'jobs', namespaced: true, hasStatus: true };
@@ -289,4 +292,40 @@ test('a stored pod whose spec would be refused today can still get a label, but 
   (renamed as KubeObject & { spec: { hostname: string } }).spec.hostname = 'Nor This';
   const found = validate(PODS, renamed, stored).map(fieldErrorMessage);
   assert.match(found.join('\n'), /^spec\.hostname: Invalid value: "Nor This"/);
+});
+
+test('the requests of a pod as a whole default to those of its containers, or else to its limits', () => {
+  const limits = { cpu: '1', memory: '1Gi' };
+  const requestsWith = (...all: object[]) => {
+    const containers = all.map((resources, index) => ({ ...container, name: `c${index}`, resources }));
+    return (created(PODS, pod({ resources: { limits }, containers })) as Pod).spec.resources?.requests;
+  };
+  const memory = (amount: string) => ({ requests: { memory: amount } });
+  assert.deepEqual(requestsWith({}), limits);
+  assert.deepEqual(requestsWith(memory('50Mi'), memory('30Mi')), { cpu: '1', memory: '80Mi' });
+  assert.deepEqual(requestsWith({ limits: { cpu: '50m' } }, memory('100M')), { cpu: '50m', memory: '100M' });
+});
+
+test('a resize may change the CPU and memory of any container, but not the list of containers', () => {
+  const asks = (name: string, cpu: string, more = {}) => ({
+    name,
+    image: 'i',
+    resources: { requests: { cpu } },
+    ...more,
+  });
+  const resize = (before: object, after: object) => {
+    const [old, resized] = [created(PODS, pod(before)) as Pod, created(PODS, pod(after)) as Pod];
+    keepToResources(resized, old);
+    return [...validatePod(resized, old, 'resize')].map(fieldErrorMessage).join();
+  };
+  const init = (cpu: string, more = {}) => ({ initContainers: [asks('init', cpu, more)] });
+  const restarts = { resizePolicy: [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }] };
+  assert.equal(resize(init('1'), init('2')), '');
+  assert.match(resize(init('1', restarts), init('2', restarts)), /RestartContainer cannot be resized/);
+  assert.match(resize(init('1'), {}), /initContainers may not be added or removed on resize/);
+  const [a, b] = [asks('a', '1'), asks('b', '1')];
+  assert.match(
+    resize({ containers: [a, b] }, { containers: [b, a] }),
+    /^spec.containers\[0].name: Forbidden: containers may not be renamed or reordered on resize,spec.containers\[1]/,
+  );
 });

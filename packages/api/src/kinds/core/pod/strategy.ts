@@ -57,10 +57,11 @@ export function keepToEphemeralContainers(pod: Pod, old: Pod): void {
 }
 
 export function keepToResources(pod: Pod, old: Pod): void {
+  // A container that was added, renamed or moved stays as it was sent, so that validation reports it.
   const resized = (list: Container[] | undefined, before: Container[] | undefined) =>
-    before?.map((container) => {
-      const wanted = list?.find(({ name }) => name === container.name);
-      if (wanted === undefined) return container;
+    list?.map((wanted, index) => {
+      const container = before?.[index];
+      if (container?.name !== wanted.name) return wanted;
       return { ...container, resources: wanted.resources, resizePolicy: wanted.resizePolicy };
     });
   const containers = resized(pod.spec.containers, old.spec.containers) ?? [];
@@ -69,7 +70,7 @@ export function keepToResources(pod: Pod, old: Pod): void {
     ...old.spec,
     resources: pod.spec.resources,
     containers,
-    ...(initContainers !== undefined && { initContainers }),
+    initContainers,
   };
   replaceAll(pod, { ...old, metadata: pod.metadata, spec });
 }

@@ -1,9 +1,7 @@
 /** Validates pods: the whole spec when they are created, and the few fields that may change afterwards. */
 import { forbidden, invalid, required } from '../../../field-errors.ts';
-import type { Container, Pod, PodSpec, ResourceRequirements, Toleration } from '../../../generated/types.ts';
-import { ownValue } from '../../../helpers/own-value.ts';
-import { podQosClass } from '../../../helpers/pod-resources.ts';
-import { isMirrorPod, isSidecar } from '../../../helpers/pods.ts';
+import type { Container, Pod, PodSpec, Toleration } from '../../../generated/types.ts';
+import { isMirrorPod } from '../../../helpers/pods.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { changedFields } from '../../shared/changed-fields.ts';
 import { type Errors, isUserId, USER_ID_RANGE } from '../../shared/checks.ts';
@@ -14,6 +12,7 @@ import {
   validateProfilesMatch,
 } from '../../shared/pod-template/annotations.ts';
 import { validatePodSpec } from '../../shared/pod-template/spec.ts';
+import { validateResize } from './resize.ts';
 import { isGated, validateGatedUpdate, withPlacementOf } from './scheduling-gates.ts';
 
 export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors {
@@ -154,60 +153,5 @@ function* validateEphemeralUpdate(pod: Pod, old: Pod): Errors {
         `existing ephemeral containers "${before.name}" may not be changed\nchanged: ${changed}`,
       );
     }
-  }
-}
-
-function* validateResize(pod: Pod, old: Pod): Errors {
-  if (isMirrorPod(old)) {
-    yield forbidden('', 'static pods cannot be resized');
-    return;
-  }
-  const before = old.status?.qosClass ?? podQosClass(old);
-  if (before !== podQosClass(pod))
-    yield invalid('spec', before, 'Pod QOS Class may not change as a result of resizing');
-  yield* validateResized(pod.spec.resources, old.spec.resources, 'spec.resources');
-  yield* validateResizedContainers(pod.spec.containers, old.spec.containers, 'spec.containers', false);
-  yield* validateResizedContainers(
-    pod.spec.initContainers ?? [],
-    old.spec.initContainers ?? [],
-    'spec.initContainers',
-    true,
-  );
-}
-
-function* validateResizedContainers(
-  list: Container[],
-  old: Container[],
-  path: string,
-  isInit: boolean,
-): Errors {
-  for (const [index, before] of old.entries()) {
-    const [now, then] = [list[index]?.resources, before.resources];
-    if (isInit && !isSidecar(before)) {
-      if (!semanticEqual(now, then))
-        yield forbidden('spec', 'resources for non-sidecar init containers are immutable');
-      continue;
-    }
-    yield* validateResized(now, then, `${path}[${index}].resources`);
-  }
-}
-
-function* validateResized(
-  now: ResourceRequirements | undefined,
-  then: ResourceRequirements | undefined,
-  path: string,
-): Errors {
-  for (const side of ['requests', 'limits'] as const) {
-    const isRemoved = Object.keys(then?.[side] ?? {}).some(
-      (name) => ownValue(now?.[side], name) === undefined,
-    );
-    if (isRemoved) yield forbidden(`${path}.${side}`, `resource ${side} cannot be removed`);
-    const others = (list: Record<string, unknown> | undefined) => ({
-      ...list,
-      cpu: undefined,
-      memory: undefined,
-    });
-    if (!semanticEqual(others(now?.[side]), others(then?.[side])))
-      yield forbidden('spec', 'only cpu and memory resources are mutable');
   }
 }
