@@ -2,6 +2,7 @@ import { rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { ProbeResults } from './plan-pod.ts';
+import type { Allocation } from './resize.ts';
 import { ALL_RESTARTING } from './restart-policy.ts';
 import {
   type ContainerState,
@@ -35,6 +36,8 @@ export interface ContainerStatusInput {
   readonly isFinished: boolean;
   /** True if a rule restarts all containers, for which their runs are removed. */
   readonly restartsAll?: boolean;
+  /** The resources that are in effect for running containers, which lag behind those in `pod` during a resize. */
+  readonly applied?: Allocation | undefined;
   /** `docker` */
   readonly scheme: string;
   /** The pod's newest sandbox. Runs in earlier ones have ended. */
@@ -81,10 +84,11 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
 }
 
 /** The resources that the container has; `kubectl get -o yaml` shows them beside the requested ones. */
-function resourcesOf({ container }: ContainerStatusInput): Partial<ContainerStatus> {
-  const { limits, requests } = container.spec.resources ?? {};
+function resourcesOf({ container: { spec }, applied }: ContainerStatusInput): Partial<ContainerStatus> {
+  const allocated = spec.resources?.requests;
+  const { limits, requests } = (applied === undefined ? spec.resources : applied.get(spec.name)) ?? {};
   return {
-    ...(requests === undefined ? {} : { allocatedResources: { ...requests } }),
+    ...(allocated === undefined ? {} : { allocatedResources: { ...allocated } }),
     resources: {
       ...(limits === undefined ? {} : { limits: { ...limits } }),
       ...(requests === undefined ? {} : { requests: { ...requests } }),

@@ -1,5 +1,6 @@
 /** The downward API: fields of the pod and resources of its containers as text. Pure. */
 import { amountOf } from '@kubelab/api';
+import { limitOf } from './resources.ts';
 import type { ContainerSpec, PodObject } from './types.ts';
 
 export interface FieldContext {
@@ -65,11 +66,11 @@ interface ResourceField {
   readonly divisor?: string | undefined;
 }
 
-/** `limits.cpu` in units of the divisor, rounded up. Without a limit it is the node's allocatable amount. */
+/** `limits.cpu` in units of the divisor, rounded up. Without a limit on the container or the pod, it is the node's allocatable amount. */
 export function resourceFieldValue(
   { resource, divisor }: ResourceField,
   container: ContainerSpec,
-  { allocatable }: FieldContext,
+  { pod, allocatable }: FieldContext,
 ): string | undefined {
   const [side, ...rest] = resource.split('.');
   const name = rest.join('.');
@@ -81,7 +82,7 @@ export function resourceFieldValue(
     memory: allocatable.memoryBytes,
     'ephemeral-storage': allocatable.ephemeralStorageBytes,
   };
-  const fallback = fallbacks[name] ?? 0;
+  const fallback = limitOf(pod, container, name) || (fallbacks[name] ?? 0);
   const amount = set === undefined ? (side === 'limits' ? fallback : 0) : amountOf(name, set);
   const unit = divisor === undefined || divisor === '0' ? amountOf(name, '1') : amountOf(name, divisor);
   return String(Math.ceil(amount / unit));

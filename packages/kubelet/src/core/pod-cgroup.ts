@@ -1,7 +1,7 @@
 /** The cgroups of pods and of their QoS classes. Pure; upstream: `cm/helpers_linux.go` and `cm/qos_container_manager_linux.go`. */
 import { podLimits, podQosClass, podRequests } from '@kubelab/api';
 import { CPU_PERIOD_US } from '../runtime/types.ts';
-import { cpuQuota, cpuShares, type NodeSize } from './resources.ts';
+import { cpuQuota, cpuShares, limitOf, type NodeSize } from './resources.ts';
 import type { PodObject } from './types.ts';
 
 export type CgroupVersion = 1 | 2;
@@ -25,16 +25,26 @@ export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSetting
   const limits = podLimits(pod);
   const limit = (name: 'cpu' | 'memory') => {
     const all = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])];
-    const isLimited =
-      pod.spec.resources?.limits?.[name] !== undefined ||
-      all.every(({ resources }) => resources?.limits?.[name] !== undefined);
-    return isLimited ? limits[name] : undefined;
+    return all.every((container) => limitOf(pod, container, name) > 0)
+      ? limits[name] || undefined
+      : undefined;
   };
   const [cpu, memory] = [limit('cpu'), limit('memory')];
   return {
     cpuShares: cpuShares(podRequests(pod)['cpu'] ?? 0),
     ...(cpu === undefined ? {} : { cpuQuotaUs: cpuQuota(Math.min(cpu, node.cpuMillis)) }),
     ...(memory === undefined ? {} : { memoryBytes: memory }),
+  };
+}
+
+/** The settings that have room for the containers both before and after a resize. */
+export function widest(before: CgroupSettings, after: CgroupSettings): CgroupSettings {
+  const larger = (a: number | undefined, b: number | undefined) =>
+    a === undefined || b === undefined ? undefined : Math.max(a, b);
+  return {
+    cpuShares: after.cpuShares,
+    cpuQuotaUs: larger(before.cpuQuotaUs, after.cpuQuotaUs),
+    memoryBytes: larger(before.memoryBytes, after.memoryBytes),
   };
 }
 

@@ -4,13 +4,14 @@
  *   STATUS-1  a terminal phase is never left
  *   STATUS-2  a condition's transition time changes only together with its status
  */
+import { podRequests, quantityOf } from '@kubelab/api';
 import { assert, rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
 import { containerStatus, type WaitingReason } from './container-status.ts';
 import { podConditions } from './pod-conditions.ts';
 import type { ProbeResults } from './plan-pod.ts';
-import type { ResizeProblem, Resources } from './resize.ts';
+import type { Allocation, ResizeProblem, Resources } from './resize.ts';
 import { ALL_RESTARTING, initRestartsAfter, restartsAfter, runsToRestart } from './restart-policy.ts';
 import {
   type ContainerStatus,
@@ -42,10 +43,14 @@ export interface PodStatusInput {
   readonly isFinished: boolean;
   /** Set if the node itself made the pod fail: it refused or evicted the pod, or the deadline was exceeded. */
   readonly failure: { readonly reason: string; readonly message: string } | undefined;
+  /** Runs that were stopped because their container has changed. They do not end the pod, whatever the restart policy is. */
+  readonly replaced?: ReadonlySet<string>;
   readonly resizeProblem?: ResizeProblem | undefined;
   readonly resizing?: { readonly error?: string } | undefined;
   /** The resources of the pod as a whole that are in effect, if it names any. */
   readonly appliedResources?: Resources;
+  /** The same for each running container. */
+  readonly applied?: Allocation | undefined;
 }
 
 export function podStatus(input: PodStatusInput): PodStatus {
@@ -118,9 +123,16 @@ export function podStatus(input: PodStatusInput): PodStatus {
 }
 
 function wholePodResources({ pod, appliedResources }: PodStatusInput): Partial<PodStatus> {
-  if (appliedResources === undefined) return {};
-  const { requests, limits } = appliedResources;
-  return { allocatedResources: pod.spec.resources?.requests, resources: { requests, limits } };
+  const totals = Object.entries(podRequests(pod)).map(
+    ([name, amount]) => [name, quantityOf(name, amount)] as const,
+  );
+  // The pod's own quantities are exact, but they lack the overhead.
+  const own = pod.spec.overhead === undefined ? pod.spec.resources?.requests : undefined;
+  const { requests, limits } = appliedResources ?? {};
+  return {
+    ...(totals.length === 0 ? {} : { allocatedResources: { ...Object.fromEntries(totals), ...own } }),
+    ...(appliedResources === undefined ? {} : { resources: { requests, limits } }),
+  };
 }
 
 /** The addresses of a sandbox, that of the cluster's first family first; none while it has none. */
@@ -173,7 +185,8 @@ function phaseOf(
   const specs = new Map(podContainers(pod).map(({ spec }) => [spec.name, spec]));
   const endsForGood = (status: ContainerStatus, restarts: typeof restartsAfter) => {
     const spec = specs.get(status.name);
-    if (isRestarting || wasRemoved(status)) return false;
+    const isReplaced = input.replaced?.has(status.containerID?.split('://')[1] ?? '') === true;
+    if (isRestarting || isReplaced || wasRemoved(status)) return false;
     return spec === undefined || !restarts(pod, spec, lastEnd(status)?.exitCode ?? 0);
   };
   const sidecars = sidecarNames(pod);

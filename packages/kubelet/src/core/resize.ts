@@ -25,7 +25,11 @@ export function allocationOf(pod: PodObject): Map<string, Resources> {
       const given = told.find(({ name, state }) => name === spec.name && state?.running !== undefined);
       return [spec.name, given?.resources ?? spec.resources];
     }),
-  ).set(WHOLE_POD, pod.status?.resources ?? pod.spec.resources);
+  ).set(
+    WHOLE_POD,
+    pod.status?.resources ??
+      (told.some(({ resources }) => resources !== undefined) ? undefined : pod.spec.resources),
+  );
 }
 
 /** The allocation that gives the pod what it asks for. */
@@ -46,7 +50,7 @@ export function isResized(pod: PodObject, allocation: Allocation): boolean {
   );
 }
 
-export function isSame(a: Resources, b: Resources): boolean {
+function isSame(a: Resources, b: Resources): boolean {
   const amounts = (quantities: Readonly<Record<string, string | number>> | undefined) =>
     Object.fromEntries(
       Object.entries(quantities ?? {}).map(([name, quantity]) => [name, amountOf(name, quantity)]),
@@ -104,15 +108,17 @@ export function withAllocation(pod: PodObject, allocation: Allocation): PodObjec
 
 export interface ResourceChange {
   readonly resources: AppliedResources;
+  readonly lowersMemory: boolean;
   /** True if the container's resize policy requires a restart for this change. */
   readonly needsRestart: boolean;
 }
 
-/** The necessary change for a running container; undefined if it already has its allocated resources. */
+/** The necessary change for a running container that was last given `applied`; undefined if it already has its allocated resources. */
 export function resourceChange(
   container: ContainerSpec,
   record: ContainerRecord,
   wanted: ContainerResources,
+  applied: Resources,
 ): ResourceChange | undefined {
   const now = record.resources;
   if (now === undefined) return undefined;
@@ -121,8 +127,16 @@ export function resourceChange(
     cpuQuotaUs: wanted.cpuQuotaUs ?? 0,
     memoryBytes: wanted.memoryBytes ?? 0,
   };
-  const changesCpu = now.cpuShares !== resources.cpuShares || now.cpuQuotaUs !== resources.cpuQuotaUs;
-  const changesMemory = now.memoryBytes !== resources.memoryBytes;
+  // Some changes, such as that of a memory request, do not show in the cgroup.
+  const differs = (name: string) =>
+    (['requests', 'limits'] as const).some(
+      (side) =>
+        amountOf(name, applied?.[side]?.[name] ?? 0) !==
+        amountOf(name, container.resources?.[side]?.[name] ?? 0),
+    );
+  const changesCpu =
+    differs('cpu') || now.cpuShares !== resources.cpuShares || now.cpuQuotaUs !== resources.cpuQuotaUs;
+  const changesMemory = differs('memory') || now.memoryBytes !== resources.memoryBytes;
   if (!changesCpu && !changesMemory) return undefined;
   const restartsFor = (name: string) =>
     (container.resizePolicy ?? []).some(
@@ -130,6 +144,12 @@ export function resourceChange(
     );
   return {
     resources,
+    lowersMemory: isLower(resources.memoryBytes, now.memoryBytes),
     needsRestart: (changesCpu && restartsFor('cpu')) || (changesMemory && restartsFor('memory')),
   };
+}
+
+/** Compares limits, where 0 means none. */
+export function isLower(limit: number, before: number): boolean {
+  return limit > 0 && (before === 0 || limit < before);
 }

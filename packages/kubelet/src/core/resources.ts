@@ -1,5 +1,5 @@
 /** Converts a container's requests, limits and security context to the form that runtimes need. Pure. */
-import { bytesOf, cpuMillis, isSidecar, podQosClass } from '@kubelab/api';
+import { amountOf, bytesOf, cpuMillis, isSidecar, podQosClass, podRequests } from '@kubelab/api';
 import {
   type ContainerResources,
   type ContainerSecurity,
@@ -33,21 +33,22 @@ export function containerResources(
   container: ContainerSpec,
   node: NodeSize,
 ): ContainerResources {
-  const { requests, limits } = container.resources ?? {};
-  const cpuRequest = requests?.['cpu'] ?? limits?.['cpu'];
-  const cpuLimit = limits?.['cpu'];
-  const memoryLimit = limits?.['memory'];
-  const requestMillis = cpuRequest === undefined ? 0 : cpuMillis(cpuRequest);
+  const cpuRequest = container.resources?.requests?.['cpu'];
+  const cpuLimit = limitOf(pod, container, 'cpu');
+  const memoryLimit = limitOf(pod, container, 'memory');
   return {
-    cpuShares: cpuShares(requestMillis),
-    ...(cpuLimit === undefined || cpuMillis(cpuLimit) === 0
-      ? {}
-      : { cpuQuotaUs: cpuQuota(Math.min(cpuMillis(cpuLimit), node.cpuMillis)) }),
-    ...(memoryLimit === undefined || bytesOf(memoryLimit) === 0
-      ? {}
-      : { memoryBytes: Math.max(MEMORY_BYTES_MIN, bytesOf(memoryLimit)) }),
+    cpuShares: cpuShares(cpuRequest === undefined ? cpuLimit : cpuMillis(cpuRequest)),
+    ...(cpuLimit === 0 ? {} : { cpuQuotaUs: cpuQuota(Math.min(cpuLimit, node.cpuMillis)) }),
+    ...(memoryLimit === 0 ? {} : { memoryBytes: Math.max(MEMORY_BYTES_MIN, memoryLimit) }),
     oomScoreAdj: Math.max(oomScore(pod, container, node), node.oomScoreMin ?? 0),
   };
+}
+
+/** The container's own limit, or else that of the pod as a whole; 0 for none. */
+export function limitOf(pod: PodObject, container: ContainerSpec, name: string): number {
+  const amount = ({ resources }: Pick<ContainerSpec, 'resources'>) =>
+    amountOf(name, resources?.limits?.[name] ?? 0);
+  return amount(container) || amount(pod.spec);
 }
 
 export function cpuShares(requestMillis: number): number {
@@ -65,8 +66,13 @@ function oomScore(pod: PodObject, container: ContainerSpec, node: NodeSize): num
   if (qos === 'BestEffort') return OOM_BEST_EFFORT;
   const requestOf = ({ resources }: ContainerSpec) =>
     bytesOf(resources?.requests?.['memory'] ?? resources?.limits?.['memory'] ?? 0);
+  // What the pod as a whole requests beyond its containers is divided equally among them.
+  const { containers, initContainers = [], resources } = pod.spec;
+  const ofContainers = podRequests({ spec: { containers, initContainers } })['memory'] ?? 0;
+  const rest = Math.max(0, bytesOf(resources?.requests?.['memory'] ?? 0) - ofContainers);
+  const share = Math.floor(rest / (containers.length + initContainers.length));
   const scoreOf = (bytes: number) =>
-    Math.floor(OOM_BEST_EFFORT - (OOM_BEST_EFFORT * bytes) / Math.max(1, node.memoryBytes));
+    OOM_BEST_EFFORT - Math.floor((OOM_BEST_EFFORT * (bytes + share)) / Math.max(1, node.memoryBytes));
   const own = scoreOf(requestOf(container));
   // A sidecar lives at least as long as the containers that it serves.
   const score = isSidecar(container)

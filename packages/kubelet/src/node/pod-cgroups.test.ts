@@ -69,10 +69,22 @@ for (const version of [1, 2]) {
     assert.deepEqual(await read(''), [weight('3072', '118'), none + quota, String(2 ** 31)]);
     assert.deepEqual(await read('/besteffort'), [weight('2', '1'), none + quota, none]);
 
-    // While containers change, the pod has no limit that would be in their way.
-    await cgroups.resize(equal, async () => {
-      assert.deepEqual((await read('/podequal')).slice(1), [none + quota, none]);
+    // CPU grows before the containers change, and memory shrinks only after they have.
+    const resized = pod('equal', { resources: { limits: { cpu: '2', memory: '16Mi' } } });
+    const limitsNow = async () => (await read('/podequal')).slice(1);
+    await assert.rejects(
+      cgroups.resize(equal, resized, () => Promise.reject(new Error('busy'))),
+      /busy/,
+    );
+    assert.deepEqual(await limitsNow(), [`100000${quota}`, String(32 * 2 ** 20)]);
+    await cgroups.resize(equal, resized, async () => {
+      assert.deepEqual(await limitsNow(), [`200000${quota}`, String(32 * 2 ** 20)]);
     });
-    assert.equal((await read('/podequal'))[2], String(32 * 2 ** 20));
+    assert.deepEqual(await limitsNow(), [`200000${quota}`, String(16 * 2 ** 20)]);
+
+    const usage =
+      version === 1 ? `memory${parent}/podequal/memory.usage_in_bytes` : `${parent}/podequal/memory.current`;
+    await writeFile(join(mount, usage), '4096\n');
+    assert.equal(await cgroups.memoryUsage(equal), 4096);
   });
 }

@@ -1,5 +1,5 @@
 import { existsSync, writeFileSync } from 'node:fs';
-import { mkdir, readdir, rmdir, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
@@ -11,6 +11,7 @@ import {
   podCgroupSettings,
   QOS_FOLDERS,
   qosFolder,
+  widest,
 } from '../core/pod-cgroup.ts';
 import { cpuShares, type NodeSize } from '../core/resources.ts';
 import type { PodObject } from '../core/types.ts';
@@ -86,17 +87,29 @@ export class PodCgroups {
     }
   }
 
-  /** Gives the pod its present resources, by `change` also its containers. The order in which limits grow and shrink does not matter. */
-  async resize(pod: PodObject, change: () => Promise<void>): Promise<void> {
+  /** Changes the pod's limits from those of `before` to those of `pod`. Limits grow before `change` resizes the containers, and shrink after it. */
+  async resize(before: PodObject, pod: PodObject, change: () => Promise<void>): Promise<void> {
     const cgroup = this.parentOf(pod);
     if (cgroup === undefined) return change();
-    await this.#write(cgroup, { cpuShares: podCgroupSettings(pod, this.#options.size).cpuShares });
+    const old = podCgroupSettings(before, this.#options.size);
+    const wanted = podCgroupSettings(pod, this.#options.size);
     try {
+      await this.#write(cgroup, widest(old, wanted));
       await change();
-    } finally {
-      await this.#write(cgroup, podCgroupSettings(pod, this.#options.size));
-      await this.#weighClasses();
+      await this.#write(cgroup, wanted);
+    } catch (error) {
+      await this.#write(cgroup, old).catch(() => undefined); // the first error is the one to report
+      throw error;
     }
+    await this.#weighClasses();
+  }
+
+  /** The memory that the pod uses, including its volumes in memory. Undefined if it has no cgroup. */
+  async memoryUsage(pod: PodObject): Promise<number | undefined> {
+    const cgroup = this.parentOf(pod);
+    if (cgroup === undefined) return undefined;
+    const file = this.#isUnified ? 'memory.current' : 'memory.usage_in_bytes';
+    return Number(await readFile(join(this.#folder(cgroup), file), 'utf8'));
   }
 
   /** For a pod whose sandbox is running. */

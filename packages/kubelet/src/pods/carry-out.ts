@@ -213,7 +213,7 @@ function mayStart({ deps, view, waker }: Worker, { container, lastRun }: StartAc
   const { backoff, clock, event } = deps;
   const { name } = container.spec;
   if (waker.isTooEarly(name)) return false;
-  if (lastRun?.finishedAtMs === undefined) return true;
+  if (lastRun?.finishedAtMs === undefined || view.replaced.has(lastRun.id)) return true;
   const key = `${view.pod.metadata.uid}/${name}`;
   const remainingMs = backoff.remainingMs(key, lastRun.finishedAtMs, clock.now());
   if (remainingMs === 0) {
@@ -238,7 +238,8 @@ async function tryStart(
   { deps, view, waker }: Worker,
   input: StartInput,
 ): Promise<ContainerRecord | undefined> {
-  const { name } = input.action.container.spec;
+  const { name, resources } = input.action.container.spec;
+  view.applied.set(name, resources);
   try {
     // Urgent, so that pods that have a sandbox are completed before others begin.
     const record = await traced(deps.clock, 'container', name, () =>

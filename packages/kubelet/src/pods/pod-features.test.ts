@@ -152,6 +152,74 @@ test('a resize that asks for it restarts the container, also with restartPolicy 
   assert.ok(reasons.some((message) => message?.includes('resize requires restart')));
 });
 
+const memory = (request: string, limit = request) => ({
+  requests: { memory: request },
+  limits: { memory: limit },
+});
+const change = (edit: (spec: Pod['spec']) => unknown) =>
+  kubelet.client.mutate(Pod, 'default/p', ({ spec }) => void edit(spec));
+const setResources = (resources: object) =>
+  change(({ containers }) => Object.assign(containers[0] ?? {}, { resources }));
+const webStatus = () => podNamed('p')?.status?.containerStatuses?.[0];
+const inProgress = () => getCondition(podNamed('p')?.status?.conditions, 'PodResizeInProgress');
+const inEffect = async () => (await kubelet.runtime.listPods()).containers[0]?.resources;
+
+test('RESIZE-2 a memory limit below the usage waits, and the status shows the limit that is in effect', async (t) => {
+  kubelet = await startTestKubelet();
+  await runPod(testPod('p', {}, { resources: memory('128Mi') }));
+  const stats = t.mock.method(kubelet.runtime, 'containerStats', async () => ({ memoryBytes: 40_000_000 }));
+  setResources(memory('16Mi'));
+  await eventually('it has failed', () => inProgress()?.reason === 'Error');
+  assert.equal(
+    inProgress()?.message,
+    'cannot decrease memory limits: attempting to set container "web" memory limit (16777216) below current usage (40000000)',
+  );
+  assert.partialDeepStrictEqual(webStatus(), {
+    resources: memory('128Mi'),
+    allocatedResources: { memory: '16Mi' },
+  });
+  assert.equal((await inEffect())?.memoryBytes, 128 * 2 ** 20);
+  stats.mock.restore();
+  await eventually('it has completed', () => inProgress() === undefined);
+  assert.deepEqual(webStatus()?.resources, memory('16Mi'));
+});
+
+test('RESIZE-1 the status keeps the old resources if the runtime rejects a resize', async (t) => {
+  kubelet = await startTestKubelet();
+  await runPod(testPod('p', {}, { resources: memory('64Mi') }));
+  t.mock.method(kubelet.runtime, 'updateContainerResources', () => Promise.reject(new Error('busy')));
+  setResources(memory('128Mi'));
+  await eventually('it has failed', () => inProgress()?.message === 'busy');
+  assert.deepEqual(webStatus()?.resources, memory('64Mi'));
+  setResources(memory('64Mi'));
+  await eventually('it is undone', () => inProgress() === undefined);
+});
+
+test('a running init container is resized', async () => {
+  kubelet = await startTestKubelet();
+  const pod = testPod('p', { initContainers: [{ name: 'prepare', image: 'i', resources: memory('32Mi') }] });
+  await kubelet.client.create(Pod, annotated(pod, { 'hollow.kubelab.dev/run-seconds': '1000' }));
+  const limit = () => podNamed('p')?.status?.initContainerStatuses?.[0]?.resources?.limits?.['memory'];
+  await eventually('it runs', () => limit() === '32Mi');
+  change(({ initContainers }) => Object.assign(initContainers?.[0] ?? {}, { resources: memory('64Mi') }));
+  await eventually('it is resized', () => limit() === '64Mi');
+  assert.equal((await inEffect())?.memoryBytes, 64 * 2 ** 20);
+  assert.deepEqual(podNamed('p')?.status?.allocatedResources, { memory: '64Mi' });
+});
+
+test('a container restarts without back-off when the limit that it inherits or its memory request changes', async () => {
+  kubelet = await startTestKubelet();
+  const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
+  await runPod(testPod('p', { resources: memory('32Mi', '64Mi') }, { resizePolicy }));
+  assert.equal((await inEffect())?.memoryBytes, 64 * 2 ** 20);
+  change((spec) => (spec.resources = memory('32Mi', '96Mi')));
+  await eventually('the second run', () => webStatus()?.restartCount === 1);
+  assert.equal((await inEffect())?.memoryBytes, 96 * 2 ** 20);
+  setResources({ requests: { memory: '16Mi' } });
+  await eventually('the third run', () => webStatus()?.restartCount === 2);
+  assert.ok(!kubelet.client.objects(Event).some(({ reason }) => reason === 'BackOff'));
+});
+
 test('a changed image replaces the container, also with restartPolicy Never', async () => {
   kubelet = await startTestKubelet();
   const pod = annotated(testPod('p', { restartPolicy: 'Never' }), {
@@ -165,6 +233,17 @@ test('a changed image replaces the container, also with restartPolicy Never', as
     const status = podNamed('p')?.status?.containerStatuses?.[0];
     return status?.image === 'busybox:next' && status.state?.running !== undefined;
   });
+});
+
+test('a pod with restartPolicy Never does not fail while the new image of its container cannot be used', async (t) => {
+  kubelet = await startTestKubelet();
+  await runPod(
+    annotated(testPod('p', { restartPolicy: 'Never' }), { 'hollow.kubelab.dev/run-seconds': '1000' }),
+  );
+  t.mock.method(kubelet.runtime, 'createContainer', () => Promise.reject(new Error('broken')));
+  change(({ containers }) => Object.assign(containers[0] ?? {}, { image: 'busybox:next' }));
+  await eventually('it waits', () => webStatus()?.state?.waiting?.reason === 'CreateContainerError');
+  assert.equal(podNamed('p')?.status?.phase, 'Running');
 });
 
 test('events name the container that they are about', async () => {

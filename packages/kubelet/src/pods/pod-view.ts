@@ -35,8 +35,10 @@ export class PodView {
   /** The pod as it is in the API. */
   #asked: PodObject;
   #allocation: Allocation;
-  /** The resources of the pod as a whole that its cgroup has. */
-  appliedResources: Resources;
+  /** The pod with the resources that its own cgroup was last given. */
+  appliedPod: PodObject;
+  /** The resources that each container was last given, by name. */
+  readonly applied: Map<string, Resources>;
   /** The reason why the pod does not get its requested resources now. */
   resizeProblem: ResizeProblem | undefined;
   /** Set while containers are being changed to the allocated resources, with the last error if there was one. */
@@ -67,7 +69,8 @@ export class PodView {
     this.#asked = pod;
     this.#allocation = allocationOf(pod);
     this.pod = withAllocation(pod, this.#allocation);
-    this.appliedResources = this.pod.spec.resources;
+    this.appliedPod = this.pod;
+    this.applied = new Map(this.#allocation);
     this.runtime = runtime;
   }
 
@@ -160,9 +163,11 @@ export class PodView {
       scheme: this.#deps.runtime.scheme,
       isFinished,
       failure: this.failure,
+      replaced: this.replaced,
       resizeProblem: this.resizeProblem,
       resizing: this.resizing,
-      appliedResources: this.appliedResources,
+      appliedResources: this.appliedPod.spec.resources,
+      applied: this.applied,
     });
   }
 

@@ -1,7 +1,16 @@
 import { errorMessage } from '@kubelab/component-base';
-import { isSame, resizeProblem, resourceChange } from '../core/resize.ts';
-import { containerResources } from '../core/resources.ts';
-import { newestByName, podContainers, type PodRuntime } from '../core/types.ts';
+import { podCgroupSettings } from '../core/pod-cgroup.ts';
+import {
+  isLower,
+  isResized,
+  requestedAllocation,
+  resizeProblem,
+  type ResourceChange,
+  resourceChange,
+} from '../core/resize.ts';
+import { containerResources, limitOf } from '../core/resources.ts';
+import { type ContainerSpec, newestByName, podContainers, type PodRuntime } from '../core/types.ts';
+import type { ContainerRecord } from '../runtime/types.ts';
 import { killContainer, type Worker } from './carry-out.ts';
 
 /** Interval at which a deferred resize is tried again, because other pods may have ended. */
@@ -31,23 +40,40 @@ export function decideResize({ deps, view, waker }: Worker): void {
     );
   }
   view.resizeProblem = problem;
-  if (problem === undefined) view.allocate();
-  else waker.after(RETRY_MS);
+  if (problem !== undefined) {
+    waker.after(RETRY_MS);
+    return;
+  }
+  view.allocate();
+  deps.event(wanted, 'Normal', 'ResizeStarted', 'Pod resize started');
+  // The failure of an earlier resize neither describes nor delays this one.
+  view.resizing = undefined;
+  waker.succeeded(RESIZE);
 }
 
-/** Gives the pod and its running containers the allocated resources. Returns true after a change, which needs another pass. */
+interface Change extends ResourceChange {
+  readonly spec: ContainerSpec;
+  readonly record: ContainerRecord;
+}
+
+/**
+ * Gives the pod and its running containers the allocated resources. Returns true after a change, which needs another pass.
+ * Invariants
+ *   RESIZE-1  the status shows resources only once they are in effect
+ *   RESIZE-2  a memory limit is not lowered below the current usage
+ */
 export async function resizeContainers(worker: Worker, runtime: PodRuntime): Promise<boolean> {
   const { deps, view, waker } = worker;
+  const { pod } = view;
   const records = newestByName(runtime.containers);
-  const changes = podContainers(view.pod).flatMap(({ spec, kind }) => {
+  const changes = podContainers(pod).flatMap(({ spec }): Change[] => {
     const record = records.get(spec.name);
-    if (record?.state !== 'running' || kind === 'ephemeral' || kind === 'init') return [];
-    const wanted = containerResources(view.pod, spec, deps.facts.size);
-    const change = resourceChange(spec, record, wanted);
-    return change === undefined ? [] : [{ spec, record, change }];
+    if (record?.state !== 'running') return [];
+    const wanted = containerResources(pod, spec, deps.facts.size);
+    const change = resourceChange(spec, record, wanted, view.applied.get(spec.name));
+    return change === undefined ? [] : [{ spec, record, ...change }];
   });
-  const { resources } = view.pod.spec;
-  if (changes.length === 0 && isSame(resources, view.appliedResources)) {
+  if (changes.length === 0 && !isResized(pod, requestedAllocation(view.appliedPod))) {
     view.resizing = undefined;
     return false;
   }
@@ -56,25 +82,62 @@ export async function resizeContainers(worker: Worker, runtime: PodRuntime): Pro
     view.resizing = {};
     view.tell(runtime);
   }
-  try {
-    const resize = async () => {
-      for (const { spec, record, change } of changes) {
-        if (change.needsRestart) await killContainer(worker, { record, spec, reason: 'resized' }, runtime);
-        else await deps.runtime.updateContainerResources(record.id, change.resources);
-      }
-    };
-    await (deps.cgroups === undefined ? resize() : deps.cgroups.resize(view.pod, resize));
-    view.appliedResources = resources;
-    waker.succeeded(RESIZE);
-    deps.event(view.pod, 'Normal', 'ResizeCompleted', 'Pod resize completed');
-    view.resizing = undefined;
-  } catch (error) {
-    view.resizing = { error: errorMessage(error) };
-    deps.event(view.pod, 'Warning', 'ResizeError', `Pod resize failed: ${errorMessage(error)}`);
-    waker.failed(RESIZE);
+  // Containers that must restart are stopped first, so that their memory does not count in the next pass.
+  const restarts = changes.filter(({ needsRestart }) => needsRestart);
+  for (const { record, spec } of restarts)
+    await killContainer(worker, { record, spec, reason: 'resized' }, runtime);
+  if (restarts.length === 0 && !(await resizeInPlace(worker, changes))) {
     view.tell(runtime);
     return false;
   }
   view.runtime = undefined;
   return true;
+}
+
+/** Returns false if the resize has failed. It is then tried again later. */
+async function resizeInPlace(worker: Worker, changes: readonly Change[]): Promise<boolean> {
+  const { deps, view, waker } = worker;
+  const { pod } = view;
+  const update = async () => {
+    for (const { spec, record, resources } of changes) {
+      await deps.runtime.updateContainerResources(record.id, resources);
+      view.applied.set(spec.name, spec.resources); // RESIZE-1
+      view.runtime = undefined;
+    }
+  };
+  try {
+    await checkMemoryUsage(worker, changes);
+    await (deps.cgroups === undefined ? update() : deps.cgroups.resize(view.appliedPod, pod, update));
+  } catch (error) {
+    view.resizing = { error: errorMessage(error) };
+    deps.event(pod, 'Warning', 'ResizeError', `Pod resize failed: ${errorMessage(error)}`);
+    waker.failed(RESIZE);
+    return false;
+  }
+  view.appliedPod = pod;
+  view.resizing = undefined;
+  waker.succeeded(RESIZE);
+  deps.event(pod, 'Normal', 'ResizeCompleted', 'Pod resize completed');
+  return true;
+}
+
+/** RESIZE-2: cgroup v1 would reject such a limit, and cgroup v2 would kill processes. */
+async function checkMemoryUsage({ deps, view }: Worker, changes: readonly Change[]): Promise<void> {
+  const problems: string[] = [];
+  const check = (what: string, limit: number, usage = 0) => {
+    if (usage >= limit)
+      problems.push(`attempting to set ${what} memory limit (${limit}) below current usage (${usage})`);
+  };
+  const [before = 0, after = 0] = [view.appliedPod, view.pod].map(
+    (pod) => podCgroupSettings(pod, deps.facts.size).memoryBytes,
+  );
+  if (isLower(after, before)) check('pod', after, await deps.cgroups?.memoryUsage(view.pod));
+  for (const { spec, record } of changes.filter(({ lowersMemory }) => lowersMemory)) {
+    const stats = await deps.runtime.containerStats(record.id);
+    check(`container "${spec.name}"`, limitOf(view.pod, spec, 'memory'), stats?.memoryBytes);
+  }
+  if (problems.length === 0) return;
+  throw new Error(
+    `cannot decrease memory limits: ${problems.length > 1 ? `[${problems.join(', ')}]` : problems.join()}`,
+  );
 }
