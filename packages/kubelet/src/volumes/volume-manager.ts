@@ -389,7 +389,11 @@ async function subPathIn(volume: string, subPath: string): Promise<string> {
     real = join(real, name);
     await mkdir(real, { recursive: true });
     const folder = await open(real, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-    await folder.chmod(mode).finally(() => folder.close());
+    try {
+      await folder.chmod(mode);
+    } finally {
+      await folder.close();
+    }
   }
   return path;
 }

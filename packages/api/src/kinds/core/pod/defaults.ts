@@ -23,10 +23,10 @@ function requestWhatIsLimited(resources: ResourceRequirements | undefined): void
 
 /** If the pod as a whole has limits, its requests default to the total of its containers' requests, or else to its limits. */
 function defaultPodLevelRequests(spec: PodSpec): void {
-  const { resources, containers = [], initContainers } = spec;
+  const { resources, initContainers } = spec;
   if (resources === undefined || Object.keys(resources.limits ?? {}).length === 0 || hasBadAmounts(spec))
     return;
-  const totals = Object.entries(podRequests({ spec: { containers, initContainers } }))
+  const totals = Object.entries(podRequests({ spec: { containers: spec.containers ?? [], initContainers } }))
     .filter(([name]) => name === 'cpu' || name === 'memory')
     .map(([name, amount]) => [name, quantityOf(name, amount)] as const);
   resources.requests = { ...resources.limits, ...Object.fromEntries(totals), ...resources.requests };
