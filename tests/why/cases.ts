@@ -534,6 +534,26 @@ const STORAGE_AND_NETWORK: Record<string, Case> = {
     answer: /no pod has the labels that it selects\.\n.*app=nobody.*\nNext: Correct the selector/,
     fix: ['k set selector svc/x app=x'],
   },
+  'service-workload': {
+    given: [workload('Deployment', podSpec({}, noAccount)), service()],
+    ask: 'svc/x',
+    answer: /the pods of Deployment x are missing\. The API server rejects the pods/,
+  },
+  'service-scaled-down': {
+    given: [workload('Deployment', podSpec(), { replicas: 0 }), service()],
+    ask: 'svc/x',
+    answer: /Deployment x is scaled to 0 replicas/,
+  },
+  'service-policy': {
+    given: [
+      pod(),
+      service(),
+      object('networking.k8s.io/v1', 'NetworkPolicy', 'x', { spec: { podSelector: {} } }),
+    ],
+    ask: 'svc/x',
+    answer: /NetworkPolicy x isolates every endpoint[^]*Add an `ingress` rule/,
+    fix: [merge('netpol/x', { spec: { ingress: [{ ports: [{ port: 80 }] }] } })],
+  },
   'service-pods': {
     given: [pod(nowhere('service-pods')), service()],
     ask: 'svc/x',

@@ -36,7 +36,7 @@ export const apiServiceRules: Rules<APIService, Backends> = {
   explain(facts, service) {
     const available = conditionOf(facts.object, 'Available');
     if (available?.status === 'True')
-      return healthy(`${title(facts)} is available.`, 'its Available condition');
+      return healthy(`${title(facts)} is available.`, 'its Available condition; no request was sent');
     const { brokenBackend = service } = facts;
     const answer = `${title(facts)} is not available, which also blocks the deletion of namespaces.`;
     const next = "Check the server's log, and that `caBundle` matches its certificate.";
@@ -61,7 +61,7 @@ export const webhookRules: Rules<ValidatingWebhookConfiguration, Backends> = {
       return orDelete(facts, through(`A webhook of ${title(facts)} cannot be reached.`, brokenBackend));
     return unknown(
       `The webhooks of ${title(facts)} were not called, so it is unknown whether they work.`,
-      'the Services that they name',
+      'the Services that they name, but not NetworkPolicies',
     );
   },
 };
@@ -136,9 +136,12 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
         [],
         'Set `served: true` for a version.',
       );
-    return healthy(
-      `${title(facts)} is established.`,
-      "its conditions, versions and conversion webhook's Service, but not its objects",
+    const examined = 'its conditions and versions, but not its objects';
+    if (definition.spec.conversion?.strategy !== 'Webhook')
+      return healthy(`${title(facts)} is established.`, examined);
+    return unknown(
+      `${title(facts)} is established, but its conversion webhook was not called, so it is unknown whether it works.`,
+      examined,
     );
   },
 };

@@ -19,7 +19,7 @@ export const autoscalerRules: Rules<HorizontalPodAutoscaler, { isTargetMissing: 
   async gather({ spec }, look) {
     const { apiVersion = '', kind, name } = spec.scaleTargetRef;
     const group = apiVersion.includes('/') ? apiVersion.split('/')[0] : '';
-    const found = (await look.resources()).find((each) => each.group === group && each.kind === kind);
+    const found = (await look.resources(group)).find((each) => each.group === group && each.kind === kind);
     const target = found && (await look.about(found, name));
     return { awaited: target, isTargetMissing: found === undefined || target?.isGone === true };
   },

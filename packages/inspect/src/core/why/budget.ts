@@ -18,10 +18,11 @@ import {
 import { BUDGETS, PODS } from './kinds.ts';
 import { hasFinished, inTrouble, noPodsStep, selecting } from './pods.ts';
 import type { Rules } from './rules.ts';
+import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
 export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; rival: string | undefined }> = {
   needsController: true,
-  async gather({ metadata, spec }, look) {
+  async gather({ metadata, spec, status }, look) {
     const pods =
       spec?.selector === undefined
         ? []
@@ -30,7 +31,12 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
       const selector = labelSelectorMatcher(other.spec?.selector);
       return other.metadata.uid !== metadata.uid && pods.some((pod) => selector.matches(pod.metadata.labels));
     });
-    return { pods, rival: rival && nameOf(rival), awaited: await look.about(PODS, inTrouble(pods)) };
+    const own = labelSelectorMatcher(spec?.selector);
+    const awaited =
+      pods.length < Math.max(1, status?.expectedPods ?? 0) && inTrouble(pods) === undefined
+        ? await workloadWith((template) => own.matches(template.metadata?.labels), look)
+        : await look.about(PODS, inTrouble(pods));
+    return { pods, rival: rival && nameOf(rival), awaited };
   },
   explain(facts, pod) {
     const { object: budget, pods = [], rival } = facts;
@@ -45,11 +51,14 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
     const blocks = `${title(facts)} blocks evictions and drains because`;
     if (pods.length === 0) {
       const next = noPodsStep(facts);
-      return because(
-        'selector',
-        `${title(facts)} protects nothing because its selector matches no pods.`,
-        [],
-        next,
+      return (
+        whyWorkloadLacksPods(facts, `${title(facts)} protects nothing`, pod) ??
+        because(
+          'selector',
+          `${title(facts)} protects nothing because its selector matches no pods.`,
+          [],
+          next,
+        )
       );
     }
     if (rival !== undefined) {

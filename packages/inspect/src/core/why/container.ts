@@ -1,6 +1,8 @@
 /** Why one container of a pod is not ready. Pure. */
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
-import { because, eventText, type Explanation, type Facts, findEvent, kubectl, said } from './facts.ts';
+import { humanDuration } from '@kubelab/api/age';
+import { PATIENCE_MS } from './elapsed.ts';
+import { because, type Explanation, eventText, type Facts, findEvent, kubectl, said } from './facts.ts';
 
 const IMAGE_STEPS: Readonly<Record<string, string>> = {
   InvalidImageName: 'Correct the image name.',
@@ -13,7 +15,7 @@ const IMAGE_STEPS: Readonly<Record<string, string>> = {
 const KILLED = new Set([137, 143]);
 
 export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explanation {
-  const { who, spec, own } = containerOf(facts, status.name);
+  const { who, spec, own, mustExit } = containerOf(facts, status.name);
   const { waiting, running, terminated } = status.state ?? {};
   const reason = waiting?.reason ?? '';
   const state = said(`state ${reason}`, waiting?.message);
@@ -29,6 +31,12 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
   const last = terminated ?? status.lastState?.terminated;
   if (running === undefined && last !== undefined) return whyEnded(facts, status, last);
   const logs = kubectl(facts, 'logs', facts.subject.name, '-c', status.name);
+  const runMs = facts.nowMs - Date.parse(running?.startedAt ?? '');
+  if (running !== undefined && mustExit && (last === undefined || runMs >= PATIENCE_MS)) {
+    const answer = `${who} has been running for ${humanDuration(Math.max(0, runMs || 0))}, and must exit before the next container starts.`;
+    const next = `Read ${logs} to see what it waits for. If it is meant to keep running, make it a sidecar with \`restartPolicy: Always\`.`;
+    return because(runMs >= PATIENCE_MS ? 'init' : 'starting', answer, [], next);
+  }
   const probe = status.started === true ? 'Readiness' : 'Startup';
   const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
   if (running !== undefined && failure !== undefined) {
@@ -139,6 +147,7 @@ function containerOf(facts: Facts<Pod>, name: string) {
   return {
     who: `${init === undefined ? 'Container' : 'Init container'} ${name} of pod ${facts.subject.name}`,
     spec: init ?? facts.object?.spec.containers.find(isNamed),
+    mustExit: init !== undefined && init.restartPolicy !== 'Always',
     own: { ...facts, events },
   };
 }

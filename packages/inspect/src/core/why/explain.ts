@@ -3,6 +3,7 @@ import type { Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { plainText } from '../plain-text.ts';
 import { rulesFor } from './all-rules.ts';
+import { withElapsedTime } from './elapsed.ts';
 import {
   type Explanation,
   eventText,
@@ -31,7 +32,7 @@ export interface Diagnosis {
   readonly explanation: Explanation | undefined;
 }
 
-/** WHY-1: the outcome is `healthy` only if the kind has rules and every read succeeded. */
+/** WHY-1: the outcome is `healthy` only if the kind has rules, every read succeeded, and no related object's health is unknown. */
 export function diagnose(facts: Facts): Diagnosis {
   const found = find(facts);
   const unread = (facts.unread ?? []).map(safe);
@@ -56,6 +57,11 @@ export function diagnose(facts: Facts): Diagnosis {
     .slice(0, WARNINGS_MAX)
     .map((event) => `${humanDuration(Math.max(0, facts.nowMs - timeOf(event)))} ago, ${eventText(event)}`);
   const details = [`examined: ${found.examined}`, ...warnings].map(safe);
+  const [doubt] = facts.doubts ?? [];
+  if (found.outcome === 'healthy' && doubt !== undefined) {
+    const summary = safe(`${title(facts)} depends on an object whose health is unknown. ${doubt}`);
+    return { outcome: 'unknown', summary, details, unread, explanation: undefined };
+  }
   return { outcome: found.outcome, summary: safe(found.summary), details, unread, explanation: undefined };
 }
 
@@ -72,7 +78,11 @@ export function find(facts: Facts): Finding {
   if (noController !== undefined) return noController;
   if (facts.isIncomplete === true) return unknown(`${title(facts)} was not examined.`, 'nothing');
   const awaited = facts.awaited && find(facts.awaited);
-  return rulesFor(subject, object).explain({ ...facts, object }, isProblem(awaited) ? awaited : undefined);
+  const found = rulesFor(subject, object).explain(
+    { ...facts, object },
+    isProblem(awaited) ? awaited : undefined,
+  );
+  return isProblem(found) ? withElapsedTime(facts, found) : found;
 }
 
 /** Messages may contain what a container has printed. */

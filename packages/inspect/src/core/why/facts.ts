@@ -31,6 +31,8 @@ export interface Facts<T = AnyObject> {
   readonly awaited?: Facts | undefined;
   /** What could not be read, with the reason. */
   readonly unread?: readonly string[];
+  /** The summaries of the related objects whose health is unknown. */
+  readonly doubts?: readonly string[];
   /** A read that the rules depend on has failed, so they must not be applied. */
   readonly isIncomplete?: boolean;
   /** Set if the object depends on a controller manager and none is running. */

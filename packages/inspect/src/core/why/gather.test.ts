@@ -3,13 +3,32 @@ import { suite, test } from 'node:test';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { diagnose, renderDiagnosis } from './explain.ts';
 import { gather } from './gather.ts';
-import { CLAIMS, type Kind, PODS, type Read, VOLUMES } from './kinds.ts';
+import {
+  BUDGETS,
+  CLAIMS,
+  CRON_JOBS,
+  DEFINITIONS,
+  DEPLOYMENTS,
+  INGRESS_CLASSES,
+  INGRESSES,
+  JOBS,
+  type Kind,
+  NAMESPACES,
+  NETWORK_POLICIES,
+  NODES,
+  PODS,
+  type Read,
+  SERVICES,
+  SLICES,
+  STORAGE_CLASSES,
+  VOLUMES,
+} from './kinds.ts';
 
 const NOW = Date.parse('2026-01-01T01:00:00Z');
 const ago = (seconds: number) => new Date(NOW - seconds * 1000).toISOString();
 
 function make(kind: Kind, name: string, fields: object = {}, metadata: object = {}) {
-  const namespace = kind === VOLUMES ? undefined : 'n';
+  const namespace = [VOLUMES, NODES, NAMESPACES, DEFINITIONS].includes(kind) ? undefined : 'n';
   const defaults = { name, namespace, uid: `${kind.kind}-${name}`, creationTimestamp: ago(1), labels: {} };
   return { kind, metadata: { ...defaults, ...metadata }, ...fields };
 }
@@ -95,4 +114,174 @@ suite('WHY-2 advice that can destroy data', () => {
       /destroys the data .*: cache\./,
     );
   });
+});
+
+const labels = { app: 'web' };
+const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
+const node = make(NODES, 'node-1', { status: READY });
+const podSpec = {
+  nodeName: 'node-1',
+  containers: [{ name: 'c', ports: [{ name: 'http', containerPort: 8080 }] }],
+};
+const pod = make(PODS, 'web', { spec: podSpec, status: READY }, { labels });
+const service = (spec = {}) =>
+  make(SERVICES, 'web', { spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }], ...spec } });
+const slice = make(
+  SLICES,
+  'web',
+  { endpoints: [{}], ports: [{}] },
+  { labels: { 'kubernetes.io/service-name': 'web' } },
+);
+const policy = (spec = {}, name = 'deny') =>
+  make(NETWORK_POLICIES, name, { spec: { podSelector: {}, ...spec } });
+const ingress = [
+  make(INGRESSES, 'web', {
+    spec: { ingressClassName: 'own', defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
+    status: { loadBalancer: { ingress: [{}] } },
+  }),
+  make(INGRESS_CLASSES, 'own', { spec: { controller: 'kubelab.io/ingress' } }),
+  make(NAMESPACES, 'kube-system', {}, { labels: { system: 'yes' } }),
+] as const;
+const outcomeOf = async (...words: Parameters<typeof ask>) => (await ask(...words)).split(':')[0];
+
+suite('NetworkPolicies', () => {
+  const BLOCKED = 'network-policy';
+  const from = (peer: object) => ({ ingress: [{ from: [peer] }] });
+  const to = (port: object) => ({ ingress: [{ ports: [port] }] });
+
+  test('a Service and its Ingress are judged by the rules for the target port', async () => {
+    for (const [spec, ...wanted] of [
+      [{}, BLOCKED, BLOCKED],
+      [{ ingress: [{}] }, 'healthy', 'healthy'],
+      [{ policyTypes: ['Egress'] }, 'healthy', 'healthy'],
+      [{ podSelector: { matchLabels: { app: 'db' } } }, 'healthy', 'healthy'],
+      [to({ port: 80 }), BLOCKED, BLOCKED],
+      [to({ port: 8080, protocol: 'UDP' }), BLOCKED, BLOCKED],
+      [to({ port: 'http' }), 'healthy', 'healthy'],
+      [to({ port: 8000, endPort: 9000 }), 'healthy', 'healthy'],
+      [from({ podSelector: {} }), 'unknown', BLOCKED],
+      [from({ namespaceSelector: { matchLabels: { system: 'yes' } } }), 'unknown', 'healthy'],
+      [from({ ipBlock: { cidr: '192.0.2.0/24' } }), 'unknown', 'unknown'],
+    ] as const) {
+      const objects = [service(), slice, pod, node, policy(spec)] as const;
+      assert.deepEqual(
+        [await outcomeOf(objects), await outcomeOf([...ingress, ...objects])],
+        wanted,
+        JSON.stringify(spec),
+      );
+    }
+  });
+
+  test('the answer names the policy, and another policy can open the port', async () => {
+    const objects = [service(), slice, pod, policy()] as const;
+    assert.match(
+      await ask(objects),
+      /NetworkPolicy deny isolates every endpoint of Service web.* TCP port 8080/,
+    );
+    assert.equal(await outcomeOf([...objects, policy(to({ port: 8080 }), 'allow')]), 'healthy');
+    assert.equal(await outcomeOf(objects, NETWORK_POLICIES), 'unknown');
+  });
+
+  test('the answer about a pod names the policies that restrict it', async () => {
+    const egress = policy({ policyTypes: ['Egress'] });
+    assert.match(
+      await ask([pod, node, egress]),
+      /^healthy: .* Its egress is restricted by NetworkPolicy deny/,
+    );
+    assert.doesNotMatch(await ask([pod, node, policy({ ingress: [{}] })]), /restricted/);
+  });
+});
+
+suite('elapsed time', () => {
+  const initializing = (seconds: number, container = {}) => {
+    const spec = { ...podSpec, initContainers: [{ name: 'setup', ...container }] };
+    const initContainerStatuses = [{ name: 'setup', state: { running: { startedAt: ago(seconds) } } }];
+    return ask([
+      make(PODS, 'p', { spec, status: { initContainerStatuses } }, { creationTimestamp: ago(seconds) }),
+      node,
+    ]);
+  };
+
+  test('an init container must exit, unless it is a sidecar', async () => {
+    assert.match(await initializing(5), /^starting: .*running for 5s, and must exit/);
+    assert.match(await initializing(420), /^init: .*running for 7m, and must exit.*\nNext: Read/);
+    assert.doesNotMatch(await initializing(420, { restartPolicy: 'Always' }), /must exit/);
+  });
+
+  test('the advice to wait ends when nothing has changed for minutes', async () => {
+    const waiting = (metadata: object) => ask([make(PODS, 'p', { spec: podSpec }, metadata), node]);
+    assert.match(await waiting({}), /Next: Wait\./);
+    assert.match(
+      await waiting({ creationTimestamp: ago(600) }),
+      /Next: Pod p has not changed for 10m.* describe pods\/p/,
+    );
+    assert.match(
+      await waiting({ creationTimestamp: ago(600), managedFields: [{ time: ago(3) }] }),
+      /Next: Wait\./,
+    );
+  });
+
+  test('an overdue CronJob is not healthy, even without an event', async () => {
+    const cronJob = (concurrencyPolicy: string) =>
+      make(
+        CRON_JOBS,
+        'c',
+        { spec: { schedule: '* * * * *', concurrencyPolicy }, status: { active: [{ name: 'j' }] } },
+        { creationTimestamp: ago(600) },
+      );
+    const ownerReferences = [{ uid: 'CronJob-c', controller: true }];
+    const job = make(
+      JOBS,
+      'j',
+      { spec: {}, status: { conditions: [{ type: 'Complete', status: 'True' }] } },
+      { ownerReferences },
+    );
+    assert.equal(await outcomeOf([cronJob('Forbid'), job]), 'concurrency');
+    assert.match(await ask([cronJob('Allow'), job]), /^unknown: CronJob c was due 9m ago/);
+  });
+});
+
+test('an object that lacks pods gives the cause of the workload that should create them', async () => {
+  const selector = { matchLabels: labels };
+  const template = {
+    metadata: { labels },
+    spec: { volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] },
+  };
+  const deployment = (replicas: number, status = {}) =>
+    make(DEPLOYMENTS, 'web', { spec: { replicas, selector, template }, status });
+  const conditions = [{ type: 'ReplicaFailure', status: 'True', message: 'serviceaccount "app" not found' }];
+  const late = make(STORAGE_CLASSES, 'late', { volumeBindingMode: 'WaitForFirstConsumer' });
+  for (const asked of [
+    service(),
+    make(BUDGETS, 'web', { spec: { selector } }),
+    make(CLAIMS, 'data', { spec: { storageClassName: 'late' } }),
+  ]) {
+    assert.match(
+      await ask([asked, late, deployment(1, { conditions })]),
+      /^refused: .*Deployment web[^]*create serviceaccount app/,
+    );
+    assert.match(
+      await ask([asked, late, deployment(0)]),
+      /^workload: [^]*scale deployments.apps\/web --replicas=1/,
+    );
+    assert.match(await ask([asked, late]), /^(selector|unused): /);
+  }
+});
+
+test('WHY-1 an object is not healthy if it depends on something that was not examined', async () => {
+  const external = service({ type: 'ExternalName', externalName: 'example.com' });
+  assert.match(await ask([...ingress, external]), /^unknown: Ingress web depends on .* DNS alias/);
+  assert.equal(await outcomeOf([service({ selector: undefined }), slice]), 'unknown');
+  const unready = make(PODS, 'web', { spec: podSpec }, { labels });
+  assert.equal(
+    await outcomeOf([service({ publishNotReadyAddresses: true }), slice, unready, node]),
+    'starting',
+  );
+  assert.equal(
+    await outcomeOf([make(CLAIMS, 'data', { spec: { volumeName: 'v' }, status: { phase: 'Bound' } })]),
+    'claim',
+  );
+  const spec = { versions: [{ served: true }], conversion: { strategy: 'Webhook' } };
+  const status = { conditions: [{ type: 'Established', status: 'True' }] };
+  assert.equal(await outcomeOf([make(DEFINITIONS, 'things', { spec, status })]), 'unknown');
 });

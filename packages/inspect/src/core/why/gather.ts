@@ -13,7 +13,7 @@ import {
   type Subject,
   timeOf,
 } from './facts.ts';
-import { EVENTS, isKind, type Kind, LEASES, pathOf, PODS, type Read } from './kinds.ts';
+import { EVENTS, isKind, type Kind, LEASES, PODS, pathOf, type Read } from './kinds.ts';
 import { hasExpired, memberOf } from './node.ts';
 import type { Lookup } from './rules.ts';
 
@@ -23,12 +23,17 @@ const OBJECTS_MAX = 200;
 /** Rejects only if the object itself cannot be read. Other failures are listed in `unread`. */
 export async function gather(read: Read, subject: Subject, nowMs: number): Promise<Facts> {
   const question = new Question(read, nowMs);
-  return { ...(await question.about(subject, [])), unread: [...question.unread] };
+  return {
+    ...(await question.about(subject, [])),
+    unread: [...question.unread],
+    doubts: [...question.doubts],
+  };
 }
 
 /** The reads for one question. Each path is read once, however many objects need it. */
 class Question {
   readonly unread = new Set<string>();
+  readonly doubts = new Set<string>();
   readonly #source: Read;
   readonly #nowMs: number;
   readonly #answers = new Map<string, Promise<unknown>>();
@@ -93,7 +98,10 @@ class Question {
       if ([...chain, subject].some(isOther)) return undefined;
       if (++this.#objectCount > OBJECTS_MAX)
         return void this.unread.add(`stopped after ${OBJECTS_MAX} related objects`);
-      return this.about(other, [...chain, subject]);
+      const facts = await this.about(other, [...chain, subject]);
+      const found = find(facts);
+      if (!facts.isGone && 'outcome' in found && found.outcome === 'unknown') this.doubts.add(found.summary);
+      return facts;
     };
     return {
       subject,
@@ -110,7 +118,15 @@ class Question {
         return list.items ?? [];
       },
       optional,
-      resources: async () => (await discoverResources(this.#read)).resources,
+      resources: async (required) => {
+        const { resources, failures } = await discoverResources(this.#read);
+        const failure = failures.find(
+          ({ groupVersion }) => groupVersion.replace(/\/?[^/]+$/, '') === required,
+        );
+        if (failure !== undefined)
+          throw new Error(`cannot discover ${failure.groupVersion}: ${failure.message}`);
+        return resources;
+      },
       about: async ({ group, version, resource, kind }, name) =>
         name === undefined ? undefined : about({ group, version, resource, kind, namespace, name }),
       async firstProblem(objects) {

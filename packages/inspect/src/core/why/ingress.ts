@@ -1,11 +1,14 @@
 /** Why an Ingress does not route requests. */
-import type { Ingress, IngressClass } from '@kubelab/api';
+import type { Ingress, IngressClass, Service } from '@kubelab/api';
 import {
+  type AnyObject,
   because,
   currentWarnings,
   type Explanation,
   eventText,
+  type Finding,
   healthy,
+  isProblem,
   kubectl,
   nameOf,
   patch,
@@ -14,14 +17,18 @@ import {
   title,
   unknown,
 } from './facts.ts';
-import { INGRESS_CLASSES, SECRETS } from './kinds.ts';
-import type { Known, Rules } from './rules.ts';
+import { INGRESS_CLASSES, NAMESPACES, SECRETS, SERVICES } from './kinds.ts';
+import { type Client, checkPolicies } from './network-policy.ts';
+import type { Known, Lookup, Rules } from './rules.ts';
 import { type Backends, gatherBackends } from './service.ts';
+
+const OWN_CONTROLLER = 'kubelab.io/ingress';
 
 interface Related extends Backends {
   classes: readonly IngressClass[] | undefined;
   /** A TLS Secret that is missing or incomplete. */
   badSecret: { readonly name: string; readonly exists: boolean } | undefined;
+  policy: Finding | undefined;
 }
 
 function backendsOf({ spec }: Ingress) {
@@ -29,6 +36,35 @@ function backendsOf({ spec }: Ingress) {
     spec.defaultBackend ?? [],
     (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend),
   ].flat();
+}
+
+function isClassOf({ metadata, spec }: Ingress, one: IngressClass): boolean {
+  const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
+  return name === undefined
+    ? one.metadata.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
+    : nameOf(one) === name;
+}
+
+/** Policies see the lab's own controller as a pod in kube-system. The pods of other controllers are not known. */
+async function checkBackendPolicies(ingress: Ingress, classes: readonly IngressClass[], look: Lookup) {
+  const isOwn = classes.some((one) => isClassOf(ingress, one) && one.spec?.controller === OWN_CONTROLLER);
+  const client: Client | undefined = isOwn
+    ? {
+        description: 'the ingress controller (k8s-app=kubelab-ingress in kube-system)',
+        namespace: 'kube-system',
+        namespaceLabels: (await look.cluster.get<AnyObject>(NAMESPACES, 'kube-system'))?.metadata.labels,
+        labels: { 'k8s-app': 'kubelab-ingress' },
+      }
+    : undefined;
+  const findings = [];
+  for (const { name, port } of backendsOf(ingress).flatMap(({ service }) => service ?? [])) {
+    const service = await look.get<Service>(SERVICES, name);
+    const ports = service?.spec?.ports?.filter((each) =>
+      port?.name ? each.name === port.name : each.port === port?.number,
+    );
+    findings.push(service && (await checkPolicies(service, ports ?? [], look, client)));
+  }
+  return findings.find(isProblem) ?? findings.find(Boolean);
 }
 
 export const ingressRules: Rules<Ingress, Related> = {
@@ -43,9 +79,11 @@ export const ingressRules: Rules<Ingress, Related> = {
           ? undefined
           : { name, exists: secret !== undefined };
       });
+    const classes = await look.optional(look.cluster.list<IngressClass>(INGRESS_CLASSES));
     return {
       badSecret: (await look.optional(Promise.all(secrets)))?.find(Boolean),
-      classes: await look.optional(look.cluster.list<IngressClass>(INGRESS_CLASSES)),
+      classes,
+      policy: await look.optional(checkBackendPolicies(ingress, classes ?? [], look)),
       ...(await gatherBackends(
         services.map(({ name, port }) => ({ namespace, name, port: port?.name || port?.number })),
         look,
@@ -53,7 +91,7 @@ export const ingressRules: Rules<Ingress, Related> = {
     };
   },
   explain(facts, service) {
-    const { object: ingress, brokenBackend = service, badSecret } = facts;
+    const { object: ingress, brokenBackend = service, badSecret, policy } = facts;
     if (brokenBackend !== undefined) return through(`${title(facts)} cannot reach a backend.`, brokenBackend);
     if (badSecret !== undefined) {
       const create = kubectl(
@@ -103,8 +141,16 @@ export const ingressRules: Rules<Ingress, Related> = {
         [],
         'Wait. If nothing changes, check that the controller of its class is running.',
       );
+    if (isProblem(policy)) return through(`${title(facts)} cannot reach a backend.`, policy);
     const examined =
-      'its class, address, backend Services, ports, TLS Secrets and events; no request was sent';
+      'its class, address, events, backend Services and their NetworkPolicies, and that its TLS Secrets exist; no request was sent';
+    if (policy !== undefined)
+      return unknown(
+        `${title(facts)} has a backend whose NetworkPolicies admit only some clients. Check that its controller is among them.`,
+        examined,
+      );
+    if (backendsOf(ingress).length === 0)
+      return unknown(`${title(facts)} has no backend to examine.`, examined);
     if (backendsOf(ingress).some(({ resource }) => resource !== undefined))
       return unknown(`${title(facts)} has a resource backend, which was not examined.`, examined);
     return healthy(`${title(facts)} is healthy: it has an address, and its backends are ready.`, examined);
@@ -117,12 +163,12 @@ function whyNoClass(facts: Known<Ingress, Related>, hasAddress: boolean): Explan
     classes,
   } = facts;
   const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
-  const isServing = (one: IngressClass) =>
-    name === undefined
-      ? one.metadata.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
-      : nameOf(one) === name;
   // Some controllers serve Ingresses that name no IngressClass.
-  if (classes === undefined || classes.some(isServing) || (hasAddress && spec.ingressClassName === undefined))
+  if (
+    classes === undefined ||
+    classes.some((one) => isClassOf(facts.object, one)) ||
+    (hasAddress && spec.ingressClassName === undefined)
+  )
     return undefined;
   const answer =
     name === undefined

@@ -1,8 +1,10 @@
 /** Why a Job does not complete, and why a CronJob does not run. */
 import type { CronJob, Job, Pod } from '@kubelab/api';
+import { humanDuration } from '@kubelab/api/age';
 import { parseCron } from '@kubelab/api/cron';
 import { conditionOf } from '../objects.ts';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
+import { PATIENCE_MS } from './elapsed.ts';
 import {
   because,
   CHECK_CONTROLLER,
@@ -23,7 +25,8 @@ import { JOBS, PODS } from './kinds.ts';
 import { inTrouble, isActive, mostRestarted, ownedBy, selecting } from './pods.ts';
 import { type Known, type Rules, subjectOf } from './rules.ts';
 
-const EXAMINED = 'its conditions, events and pods, and the controller manager';
+const EXAMINED =
+  "its conditions and events, its pods' readiness and restarts, and the controller manager; not whether it makes progress";
 
 function trueCondition(job: Job, ...types: string[]) {
   return types.map((type) => conditionOf(job, type)).find((condition) => condition?.status === 'True');
@@ -74,7 +77,15 @@ export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {
         counts,
       );
     }
-    if (active.length > 0) return healthy(`${title(facts)} is running (${counts}).`, EXAMINED);
+    const runMs = Math.max(
+      0,
+      facts.nowMs - Date.parse(job.status?.startTime ?? job.metadata.creationTimestamp),
+    );
+    if (active.length > 0)
+      return healthy(
+        `${title(facts)} is running (${counts}). It started ${humanDuration(runMs)} ago.`,
+        EXAMINED,
+      );
     if (managedBy === 'kubernetes.io/job-controller')
       return because(
         'starting',
@@ -153,7 +164,11 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
       return whyRejected(facts, 'Jobs', newest.message ?? '', schedule, eventText(newest));
     if (job !== undefined) return through(`A Job of ${title(facts)} has a problem.`, job, schedule);
     const running = status?.active?.[0]?.name;
-    if (newest?.reason === 'JobAlreadyActive' && running !== undefined) {
+    const lateMs = facts.nowMs - (dueTime(facts.object) ?? Infinity);
+    const isSkipping =
+      newest?.reason === 'JobAlreadyActive' ||
+      (spec.concurrencyPolicy === 'Forbid' && lateMs > START_SLACK_MS);
+    if (isSkipping && running !== undefined) {
       const next = `Wait for it, delete it with ${kubectl(facts, 'delete', 'job', running)}, or change \`concurrencyPolicy\`.`;
       return because(
         'concurrency',
@@ -165,6 +180,11 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
     const missed = whyMissed(facts, schedule);
     if (missed !== undefined) return missed;
     const examined = 'its schedule, events and Jobs, and the controller manager';
+    if (lateMs > PATIENCE_MS && spec.startingDeadlineSeconds === undefined)
+      return unknown(
+        `${title(facts)} was due ${humanDuration(lateMs)} ago, but has not started a Job. No cause was found.`,
+        examined,
+      );
     if (jobs[0] !== undefined)
       return healthy(
         `${title(facts)} is healthy: its last Job, ${jobs[0].metadata.name}, has no problem.`,
@@ -183,11 +203,9 @@ const START_SLACK_MS = 5000;
 /** The controller ignores a time whose deadline has passed, and mostly writes no event about it, so the schedule is checked here. */
 function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undefined {
   const { object, nowMs } = facts;
-  const { metadata, spec, status } = object;
-  const seconds = spec.startingDeadlineSeconds;
+  const seconds = object.spec.startingDeadlineSeconds;
   if (seconds === undefined) return undefined;
-  const lastMs = Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp);
-  const dueMs = nextStart(object, Math.max(lastMs, lastEditMs(object)));
+  const dueMs = dueTime(object);
   if (dueMs === undefined || nowMs <= dueMs + seconds * 1000 + START_SLACK_MS) return undefined;
   const event = currentWarnings(facts).find(({ reason }) => reason === 'MissSchedule');
   return because(
@@ -198,7 +216,13 @@ function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undef
   );
 }
 
-function nextStart({ spec }: CronJob, afterMs: number): number | undefined {
+/** The first scheduled time after the last run and the last edit. */
+function dueTime(cronJob: CronJob): number | undefined {
+  const { metadata, spec, status } = cronJob;
+  const afterMs = Math.max(
+    Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp),
+    lastEditMs(cronJob),
+  );
   try {
     return parseCron(spec.schedule, spec.timeZone).next(afterMs);
   } catch {

@@ -14,6 +14,7 @@ function builtIn(group: string, resource: string, kind: string): Kind {
 
 export const PODS = builtIn('', 'pods', 'Pod');
 export const NODES = builtIn('', 'nodes', 'Node');
+export const NAMESPACES = builtIn('', 'namespaces', 'Namespace');
 export const EVENTS = builtIn('', 'events', 'Event');
 export const SECRETS = builtIn('', 'secrets', 'Secret');
 export const SERVICES = builtIn('', 'services', 'Service');
@@ -32,6 +33,7 @@ export const SLICES = builtIn('discovery.k8s.io', 'endpointslices', 'EndpointSli
 export const STORAGE_CLASSES = builtIn('storage.k8s.io', 'storageclasses', 'StorageClass');
 export const INGRESSES = builtIn('networking.k8s.io', 'ingresses', 'Ingress');
 export const INGRESS_CLASSES = builtIn('networking.k8s.io', 'ingressclasses', 'IngressClass');
+export const NETWORK_POLICIES = builtIn('networking.k8s.io', 'networkpolicies', 'NetworkPolicy');
 export const API_SERVICES = builtIn('apiregistration.k8s.io', 'apiservices', 'APIService');
 export const DEFINITIONS = builtIn(
   'apiextensions.k8s.io',

@@ -65,7 +65,7 @@ export const nodeRules: Rules<Node, { lease: Lease | undefined }> = {
         : ` It only accepts pods that tolerate ${some(taints.map(({ key, effect }) => `${key}:${effect}`))}.`;
     return healthy(
       `${title(facts)} is Ready.${only}`,
-      'its conditions, heartbeat, cordon and taints, but not its pods',
+      `its conditions, ${lease === undefined ? '' : 'heartbeat, '}cordon and taints, but not its pods`,
     );
   },
 };

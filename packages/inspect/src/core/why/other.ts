@@ -2,8 +2,8 @@
 import type { Condition } from '../objects.ts';
 import { dependentsOf } from './dependents.ts';
 import {
-  address,
   type AnyObject,
+  address,
   because,
   conditionText,
   currentWarnings,
@@ -42,7 +42,7 @@ export function isBad({ type, status, reason = '' }: Condition): boolean {
 }
 
 /** Also finds nested conditions, such as those of a Gateway's listeners or a route's parents. */
-function conditionsIn(value: unknown, depth = 0): Condition[] {
+export function conditionsIn(value: unknown, depth = 0): Condition[] {
   if (typeof value !== 'object' || value === null || depth > 4) return [];
   return Object.entries(value).flatMap(([key, inner]: [string, unknown]) => {
     if (key !== 'conditions' || !Array.isArray(inner)) return conditionsIn(inner, depth + 1);

@@ -1,5 +1,5 @@
 /** Why a pod does not run, is stuck in Terminating, or is gone. */
-import type { Node, Pod, PodTemplateSpec } from '@kubelab/api';
+import type { NetworkPolicy, Node, Pod, PodTemplateSpec } from '@kubelab/api';
 import { conditionOf, controllerOf, isLeaving, isMemberPod, isReady } from '../objects.ts';
 import { whyContainer, whyEnded } from './container.ts';
 import { deletionRules } from './deletion.ts';
@@ -19,7 +19,15 @@ import {
   through,
   title,
 } from './facts.ts';
-import { DAEMON_SETS, NODES, REPLICA_SETS, REPLICATION_CONTROLLERS, STATEFUL_SETS } from './kinds.ts';
+import {
+  DAEMON_SETS,
+  NETWORK_POLICIES,
+  NODES,
+  REPLICA_SETS,
+  REPLICATION_CONTROLLERS,
+  STATEFUL_SETS,
+} from './kinds.ts';
+import { restrictionOf } from './network-policy.ts';
 import { memberOf, reviveStep, whyNotReady } from './node.ts';
 import { hasFinished, lossWarning } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
@@ -42,6 +50,7 @@ interface Related extends Unscheduled {
   owner: Owner | undefined;
   /** The read of the node has failed, so it may well exist. */
   isNodeUnread: boolean;
+  policies: readonly NetworkPolicy[] | undefined;
 }
 
 export const podRules: Rules<Pod, Related> = {
@@ -52,11 +61,12 @@ export const podRules: Rules<Pod, Related> = {
     const owner = isReady(pod) ? undefined : await look.optional(ownerOf(pod, look));
     if (nodeName === undefined) return deletion ?? { owner, ...(await gatherUnscheduled(pod, owner, look)) };
     const read = await look.optional(look.cluster.get<Node>(NODES, nodeName).then((node) => ({ node })));
-    return { ...deletion, ...read, owner, isNodeUnread: read === undefined };
+    const policies = await look.optional(look.list<NetworkPolicy>(NETWORK_POLICIES));
+    return { ...deletion, ...read, owner, policies, isNodeUnread: read === undefined };
   },
   explain(facts, awaited) {
     if (isLeaving(facts.object)) return whyTerminating(facts, awaited);
-    const found = whyEvicted(facts) ?? whyPod(facts, awaited);
+    const found = withPolicies(facts, whyEvicted(facts) ?? whyPod(facts, awaited));
     const owner = controllerOf(facts.object);
     if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || !isOutdated(facts)) return found;
     const answer = `${title(facts)} was created from an older template, and ${owner?.kind} ${owner?.name} does not replace it by itself.`;
@@ -64,6 +74,18 @@ export const podRules: Rules<Pod, Related> = {
     return because('outdated', answer, [found.answer, ...found.evidence], next);
   },
 };
+
+/** A program often fails or hangs because it cannot connect. Whether a policy is the cause depends on the program, so it is only named. */
+function withPolicies({ object, policies = [] }: Known<Pod, Related>, found: Finding): Finding {
+  const [ingress, egress] = [
+    restrictionOf(policies, object, 'Ingress'),
+    restrictionOf(policies, object, 'Egress'),
+  ];
+  if ('outcome' in found)
+    return { ...found, summary: [found.summary, ingress, egress].filter(Boolean).join(' ') };
+  if (egress === undefined || !['crash', 'probe', 'init'].includes(found.cause)) return found;
+  return { ...found, evidence: [...found.evidence, egress] };
+}
 
 async function ownerOf(pod: Pod, look: Lookup): Promise<Owner | undefined> {
   const owner = controllerOf(pod);
@@ -165,7 +187,10 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   }
   const state =
     unready.length === 0 ? 'is running and ready' : 'is running, and some of its containers have completed';
-  return healthy(`${title(facts)} ${state}.`, 'its containers, restarts, conditions and node');
+  return healthy(
+    `${title(facts)} ${state}.`,
+    "its containers, restarts and conditions, its node's Ready condition, and which NetworkPolicies select it; no request was sent",
+  );
 }
 
 function whyNotReadyYet(facts: Known<Pod>): Explanation {

@@ -113,7 +113,7 @@ export const rolloutRules: Rules<Workload, Related> = {
         paused === true ? ' It is paused, so changes to its template will not be rolled out.' : '';
       return healthy(
         `${title(facts)} ${state}.${pause}`,
-        'its replica counts, conditions and pods, and the controller manager',
+        "its replica counts and conditions, its pods' readiness and restarts, and the controller manager; not its network traffic",
       );
     }
     const kept = updated < present ? whyOldPodsStay(facts, counts) : undefined;

@@ -16,7 +16,8 @@ export interface Lookup {
   list<T = AnyObject>(kind: Kind, query?: Record<string, string>): Promise<T[]>;
   /** Records a failure and resolves with undefined. The rules still run, but the result can no longer be "healthy". */
   optional<T>(reading: Promise<T>): Promise<T | undefined>;
-  resources(): Promise<readonly DiscoveredResource[]>;
+  /** Rejects if the resources of the `required` API group cannot be discovered. */
+  resources(required?: string): Promise<readonly DiscoveredResource[]>;
   /** The facts about another object. Undefined without a name, and for an object that led to this one. */
   about(kind: Kind, name: string | undefined): Promise<Facts | undefined>;
   /** The facts about the first of these objects that has a problem. */

@@ -1,14 +1,17 @@
 /** Why a Service has no endpoints or no external address, and why an object that refers to a Service cannot reach it. */
 import type { EndpointSlice, Pod, Service } from '@kubelab/api';
 import { isEndpointReady, SERVICE_NAME_LABEL } from '@kubelab/api/endpoints';
+import { labelSetMatcher } from '@kubelab/api/labels';
+import { isReady } from '../objects.ts';
 import {
   address,
   because,
   CHECK_CONTROLLER,
   currentWarnings,
-  eventText,
   type Explanation,
+  eventText,
   type Facts,
+  type Finding,
   healthy,
   kubectl,
   some,
@@ -17,14 +20,18 @@ import {
   unknown,
 } from './facts.ts';
 import { PODS, SERVICES, SLICES } from './kinds.ts';
+import { checkPolicies } from './network-policy.ts';
 import { inTrouble, noPodsStep, selecting } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
+import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
 interface Related {
   slices: readonly EndpointSlice[];
   pods: readonly Pod[];
   /** The Service is examined as another object's backend, which does not need an external address. */
   isBackend: boolean;
+  /** Not checked for a backend, of which only one port and one client matter. */
+  policy: Finding | undefined;
 }
 
 export const serviceRules: Rules<Service, Related> = {
@@ -35,8 +42,17 @@ export const serviceRules: Rules<Service, Related> = {
     });
     const query = selecting({ matchLabels: service.spec?.selector ?? {} });
     const pods = 'labelSelector' in query ? await look.list<Pod>(PODS, query) : [];
-    const awaited = isServed(service, slices) ? undefined : await look.about(PODS, inTrouble(pods));
-    return { slices, pods, awaited, isBackend: !look.isAsked };
+    const related = { slices, pods, isBackend: !look.isAsked };
+    if (isServed(service, slices, pods)) {
+      const policy = look.isAsked ? await checkPolicies(service, service.spec?.ports ?? [], look) : undefined;
+      return { ...related, policy };
+    }
+    const selector = labelSetMatcher(service.spec?.selector);
+    const awaited =
+      'labelSelector' in query && pods.length === 0
+        ? await workloadWith(({ metadata }) => selector.matches(metadata?.labels), look)
+        : await look.about(PODS, inTrouble(pods));
+    return { ...related, awaited };
   },
   explain(facts, pod) {
     const { object: service, slices = [] } = facts;
@@ -48,14 +64,28 @@ export const serviceRules: Rules<Service, Related> = {
     const endpoints = slices.flatMap((slice) => slice.endpoints ?? []);
     const problem = facts.isBackend === true ? undefined : whyNoAddress(facts);
     if (problem !== undefined) return problem;
-    if (!isServed(service, slices)) return whyNoEndpoints(facts, pod);
+    if (!isServed(service, slices, facts.pods)) return whyNoEndpoints(facts, pod);
+    if (Object.keys(service.spec?.selector ?? {}).length === 0)
+      return unknown(
+        `${title(facts)} has endpoints but no selector, so it is unknown whether the servers behind them work.`,
+        'its ports and EndpointSlices; no request was sent',
+      );
     const summary = `${title(facts)} is healthy: ${endpoints.filter(isEndpointReady).length} of ${endpoints.length} endpoints are ready.`;
-    return whyWrongPort(facts) ?? healthy(summary, 'its selector, ports and endpoints; no request was sent');
+    return (
+      whyWrongPort(facts) ??
+      facts.policy ??
+      healthy(
+        summary,
+        "its selector, ports and endpoints, and its pods' ingress NetworkPolicies, but not its clients' egress; no request was sent",
+      )
+    );
   },
 };
 
 /** Whether each port of the Service has a ready endpoint. */
-function isServed({ spec }: Service, slices: readonly EndpointSlice[]): boolean {
+function isServed({ spec }: Service, slices: readonly EndpointSlice[], pods: readonly Pod[] = []): boolean {
+  // With this setting, an endpoint is marked ready whatever the state of its pod.
+  if (spec?.publishNotReadyAddresses === true && pods.length > 0 && !pods.some(isReady)) return false;
   const ready = slices.filter(({ endpoints }) => endpoints?.some((endpoint) => isEndpointReady(endpoint)));
   const names = new Set(ready.flatMap(({ ports }) => ports ?? []).map(({ name = '' }) => name));
   return ready.length > 0 && (spec?.ports ?? []).every(({ name = '' }) => names.has(name));
@@ -107,10 +137,10 @@ function whyWrongPort(facts: Known<Service, Related>): Explanation | undefined {
   return because('port', answer, [`container ports: ${some(declared.map(String))}`], next);
 }
 
-/** `pod` explains the newest selected pod that is not ready. */
+/** `pod` explains the newest selected pod that is not ready, or the workload if there are no pods. */
 function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Explanation {
   const { object: service, slices = [], pods = [] } = facts;
-  const without = `${title(facts)} has no endpoints`;
+  const without = `${title(facts)} has no ${service.spec?.publishNotReadyAddresses === true ? 'ready pods' : 'endpoints'}`;
   const { labelSelector } = selecting({ matchLabels: service.spec?.selector ?? {} });
   if (labelSelector === undefined) {
     const next =
@@ -125,7 +155,10 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
   const selected = `selector ${labelSelector} matches ${pods.length} of the namespace's pods`;
   if (pods.length === 0) {
     const next = noPodsStep(facts);
-    return because('selector', `${without} because no pod has the labels that it selects.`, [selected], next);
+    return (
+      whyWorkloadLacksPods(facts, without, pod) ??
+      because('selector', `${without} because no pod has the labels that it selects.`, [selected], next)
+    );
   }
   const named = new Set(containerPorts(pods).map(({ name }) => name));
   const port = service.spec?.ports?.find(

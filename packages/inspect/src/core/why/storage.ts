@@ -1,5 +1,12 @@
 /** Why a PersistentVolumeClaim has no volume, and why a PersistentVolume cannot be used. */
-import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
+import type {
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  PodTemplateSpec,
+  StorageClass,
+} from '@kubelab/api';
 import { nodeSelectorMatcher } from '@kubelab/api/node-affinity';
 import { compareQuantities } from '@kubelab/api/quantity';
 import { isLeaving, isReady } from '../objects.ts';
@@ -25,6 +32,7 @@ import { NODES, PODS, STORAGE_CLASSES, VOLUMES } from './kinds.ts';
 import { whyNotReady } from './node.ts';
 import { claimsOf, inTrouble } from './pods.ts';
 import type { Known, Rules } from './rules.ts';
+import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
 interface Related {
   classes: readonly StorageClass[];
@@ -46,27 +54,43 @@ export const claimRules: Rules<PersistentVolumeClaim, Related> = {
       look.cluster.list<PersistentVolume>(VOLUMES),
       look.isAsked ? look.list<Pod>(PODS) : [],
     ]);
-    return {
-      classes,
-      volumes,
-      awaited: await look.about(PODS, inTrouble(pods.filter((pod) => claimsOf(pod).includes(metadata.name)))),
-    };
+    const users = pods.filter((pod) => claimsOf(pod).includes(metadata.name));
+    const mounts = (template: PodTemplateSpec) =>
+      template.spec?.volumes?.some((each) => each.persistentVolumeClaim?.claimName === metadata.name) ===
+      true;
+    const awaited =
+      look.isAsked && users.length === 0
+        ? await workloadWith(mounts, look)
+        : await look.about(PODS, inTrouble(users));
+    return { classes, volumes, awaited };
   },
   explain(facts, awaited) {
     const { spec, status } = facts.object;
     if (status?.phase === 'Bound') {
+      if (facts.awaited?.isGone === true)
+        return because(
+          'claim',
+          `${title(facts)} is bound to volume ${spec?.volumeName}, which does not exist.`,
+          [],
+          'Create a PersistentVolume with that name for the same storage.',
+        );
       const volume = facts.awaited?.object;
       const state = volume !== undefined && isLeaving(volume) ? 'is marked for deletion' : 'cannot be used';
       if (awaited !== undefined)
         return through(`${title(facts)} is bound, but its volume ${state}.`, awaited);
       return (
         whyNotResized(facts) ??
-        healthy(`${title(facts)} is bound to volume ${spec?.volumeName}.`, 'its phase, size and volume')
+        healthy(
+          `${title(facts)} is bound to volume ${spec?.volumeName}.`,
+          'its phase, size and volume, but not the storage behind it',
+        )
       );
     }
     const evidence = [`phase ${status?.phase}`, eventText(facts.events[0])];
     if (spec?.volumeName) return whyNotBoundTo(facts, spec.volumeName, evidence);
     if (!waitsForPod(facts)) return whyNoVolume(facts, evidence);
+    const workload = whyWorkloadLacksPods(facts, `${title(facts)} has no volume yet`, awaited);
+    if (workload !== undefined) return workload;
     const answer = `${title(facts)} gets its volume when a pod that uses it is scheduled.`;
     return awaited === undefined
       ? because('unused', answer, evidence, 'Create a pod that uses the claim.')

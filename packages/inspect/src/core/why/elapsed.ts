@@ -1,0 +1,30 @@
+/** How long an object has been in its state, and whether it is still reasonable to wait. Pure. */
+import { humanDuration } from '@kubelab/api/age';
+import { address, type Explanation, type Facts, kubectl, title } from './facts.ts';
+import { conditionsIn } from './other.ts';
+
+/** Most steps of a healthy cluster take less than this. */
+export const PATIENCE_MS = 2 * 60_000;
+const WAIT = /^Wait(\. |, or |\.$)(If (nothing changes|the counts do not change), )?/;
+
+/** Replaces the advice to wait if the object has not changed for a long time. */
+export function withElapsedTime(facts: Facts, found: Explanation): Explanation {
+  // An answer that leads through another object already has that object's time.
+  if (!found.next.startsWith('Wait') || found.sentences !== undefined) return found;
+  const { creationTimestamp, deletionTimestamp, managedFields = [] } = facts.object?.metadata ?? {};
+  const times = [
+    creationTimestamp,
+    deletionTimestamp,
+    ...managedFields.map(({ time }) => time),
+    ...conditionsIn(facts.object).map(({ lastTransitionTime }) => lastTransitionTime),
+  ];
+  const changedMs = Math.max(...times.map((time) => Date.parse(time ?? '') || 0));
+  if (changedMs === 0 || facts.nowMs - changedMs < PATIENCE_MS) return found;
+  const step =
+    found.next.replace(WAIT, '') || `Look for the cause in ${kubectl(facts, 'describe', address(facts))}.`;
+  const elapsed = `${title(facts)} has not changed for ${humanDuration(facts.nowMs - changedMs)}`;
+  return {
+    ...found,
+    next: `${elapsed}, so waiting may not help. ${step.charAt(0).toUpperCase()}${step.slice(1)}`,
+  };
+}

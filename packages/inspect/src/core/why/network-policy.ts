@@ -1,0 +1,121 @@
+/** What NetworkPolicies mean for a pod, and for the connections to a Service. */
+import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
+import { labelSelectorMatcher } from '@kubelab/api/labels';
+import { isReady } from '../objects.ts';
+import { because, type Finding, kubectlIn, nameOf, some, unknown } from './facts.ts';
+import { NETWORK_POLICIES, PODS } from './kinds.ts';
+import { isActive, selecting } from './pods.ts';
+import type { Lookup } from './rules.ts';
+
+type ServicePort = NonNullable<NonNullable<Service['spec']>['ports']>[number];
+type Rule = NonNullable<NetworkPolicy['spec']['ingress']>[number];
+type Labels = Readonly<Record<string, string>>;
+
+/** Where connections come from, as policies see it. */
+export interface Client {
+  readonly description: string;
+  readonly namespace: string;
+  readonly namespaceLabels: Labels | undefined;
+  readonly labels: Labels;
+}
+
+/** The policies that isolate a pod in one direction. None applies to a pod in its node's network. */
+function isolating(
+  policies: readonly NetworkPolicy[],
+  pod: Pod,
+  type: 'Ingress' | 'Egress',
+): NetworkPolicy[] {
+  if (pod.spec.hostNetwork === true) return [];
+  return policies.filter(
+    ({ spec: { podSelector = {}, policyTypes = ['Ingress'] } }) =>
+      policyTypes.includes(type) && labelSelectorMatcher(podSelector).matches(pod.metadata.labels),
+  );
+}
+
+/** A sentence that names the policies that restrict a pod in one direction, if there are any. */
+export function restrictionOf(policies: readonly NetworkPolicy[], pod: Pod, type: 'Ingress' | 'Egress') {
+  const found = isolating(policies, pod, type);
+  const isOpen = found
+    .flatMap(({ spec }) => (type === 'Ingress' ? spec.ingress : spec.egress) ?? [])
+    .some((rule) => Object.values(rule).flat().length === 0);
+  if (found.length === 0 || isOpen) return undefined;
+  return `Its ${type.toLowerCase()} is restricted by NetworkPolicy ${some(found.map(nameOf))}.`;
+}
+
+/** A policy applies to the pod's port, not to the Service's. */
+function coversPort(
+  { ports = [] }: Rule,
+  pod: Pod,
+  { port, targetPort = port, protocol = 'TCP' }: ServicePort,
+) {
+  const declared = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].flatMap(
+    (each) => each.ports ?? [],
+  );
+  const numberOf = (given: number | string) =>
+    typeof given === 'number' ? given : Number(declared.find(({ name }) => name === given)?.containerPort);
+  const target = numberOf(targetPort);
+  const covers = ({ port: first, endPort, protocol: allowed = 'TCP' }: (typeof ports)[number]) =>
+    allowed === protocol &&
+    (first === undefined || (numberOf(first) <= target && target <= (endPort ?? numberOf(first))));
+  return ports.length === 0 || ports.some(covers);
+}
+
+/** Undefined if that depends on who the client is, or on its address. */
+function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): boolean | undefined {
+  if (from.length === 0) return true;
+  if (client === undefined) return undefined;
+  const isSelected = from.some(
+    ({ ipBlock, namespaceSelector, podSelector = {} }) =>
+      ipBlock === undefined &&
+      labelSelectorMatcher(podSelector).matches(client.labels) &&
+      (namespaceSelector === undefined
+        ? client.namespace === pod.metadata.namespace
+        : labelSelectorMatcher(namespaceSelector).matches(client.namespaceLabels)),
+  );
+  return isSelected || (from.some(({ ipBlock }) => ipBlock !== undefined) ? undefined : false);
+}
+
+/** A problem if policies block one of these ports, `unknown` if they admit only some clients, and undefined if the ports are open. */
+export async function checkPolicies(
+  { metadata, spec }: Service,
+  ports: readonly ServicePort[],
+  look: Lookup,
+  client?: Client,
+): Promise<Finding | undefined> {
+  const query = selecting({ matchLabels: spec?.selector ?? {} });
+  if (!('labelSelector' in query) || spec?.type === 'ExternalName') return undefined;
+  const policies = await look.list<NetworkPolicy>(NETWORK_POLICIES);
+  const pods = (await look.list<Pod>(PODS, query)).filter((pod) => isActive(pod) && isReady(pod));
+  const namesFor = (selected: readonly Pod[]) => [
+    ...new Set(selected.flatMap((pod) => isolating(policies, pod, 'Ingress')).map(nameOf)),
+  ];
+  const restricted: Pod[] = [];
+  for (const port of ports) {
+    const blocked = pods.filter((pod) => {
+      const found = isolating(policies, pod, 'Ingress');
+      const verdicts = found
+        .flatMap((policy) => policy.spec.ingress ?? [])
+        .map((rule) => coversPort(rule, pod, port) && admits(rule, pod, client));
+      if (found.length === 0 || verdicts.includes(true)) return false;
+      restricted.push(pod);
+      return !verdicts.includes(undefined);
+    });
+    const names = namesFor(blocked);
+    if (names[0] === undefined) continue;
+    const which =
+      blocked.length === pods.length ? 'every endpoint' : `${blocked.length} of ${pods.length} endpoints`;
+    const target = `${port.protocol ?? 'TCP'} port ${port.targetPort ?? port.port}`;
+    const clients = client?.description ?? 'its clients';
+    return because(
+      'network-policy',
+      `NetworkPolicy ${some(names)} isolates ${which} of Service ${metadata.name}, and no rule admits ${clients} to ${target}.`,
+      [`isolated pods: ${some(blocked.map(nameOf))}`],
+      `Add an \`ingress\` rule that admits ${clients} to ${target}, in a new policy or with ${kubectlIn(metadata.namespace, 'edit', 'networkpolicy', names[0])}.`,
+    );
+  }
+  if (restricted.length === 0) return undefined;
+  return unknown(
+    `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${some(namesFor(restricted))} admits only some clients. Check that yours is among them.`,
+    'its endpoints, and the ports that the policies allow; no request was sent',
+  );
+}

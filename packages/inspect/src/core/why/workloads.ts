@@ -1,0 +1,81 @@
+/** Finds the workload that should provide the pods that another object lacks. */
+import type { PodTemplateSpec } from '@kubelab/api';
+import { controllerOf } from '../objects.ts';
+import {
+  type AnyObject,
+  address,
+  because,
+  type Explanation,
+  type Facts,
+  kubectl,
+  through,
+  title,
+} from './facts.ts';
+import {
+  CRON_JOBS,
+  DAEMON_SETS,
+  DEPLOYMENTS,
+  JOBS,
+  REPLICA_SETS,
+  REPLICATION_CONTROLLERS,
+  STATEFUL_SETS,
+} from './kinds.ts';
+import { type Lookup, subjectOf } from './rules.ts';
+
+const WORKLOADS = [
+  DEPLOYMENTS,
+  STATEFUL_SETS,
+  DAEMON_SETS,
+  REPLICA_SETS,
+  REPLICATION_CONTROLLERS,
+  CRON_JOBS,
+  JOBS,
+];
+
+interface Workload extends AnyObject {
+  readonly spec?: {
+    readonly replicas?: number;
+    readonly template?: PodTemplateSpec;
+    readonly jobTemplate?: Pick<Workload, 'spec'>;
+  };
+}
+
+/** The facts about a workload with such a pod template, preferably one that has a problem. */
+export async function workloadWith(
+  isWanted: (template: PodTemplateSpec) => boolean,
+  look: Lookup,
+): Promise<Facts | undefined> {
+  const isCandidate = (workload: Workload) => {
+    const { template } = workload.spec?.jobTemplate?.spec ?? workload.spec ?? {};
+    // The owner speaks for its ReplicaSets and Jobs, which may have outdated templates.
+    const hasOwner = WORKLOADS.some(({ kind }) => kind === controllerOf(workload)?.kind);
+    return template !== undefined && !hasOwner && isWanted(template);
+  };
+  const lists = WORKLOADS.map(async (kind) =>
+    ((await look.optional(look.list<Workload>(kind))) ?? [])
+      .filter(isCandidate)
+      .map((each) => subjectOf(kind, each)),
+  );
+  const subjects = (await Promise.all(lists)).flat();
+  return (await look.firstProblem(subjects)) ?? (subjects[0] && look.about(subjects[0], subjects[0].name));
+}
+
+/** Undefined unless `facts.awaited` is from `workloadWith`. `lack` is the start of a sentence, and `problem` is the workload's own. */
+export function whyWorkloadLacksPods(
+  { awaited }: Facts,
+  lack: string,
+  problem?: Explanation,
+): Explanation | undefined {
+  if (awaited?.object === undefined || awaited.subject.kind === 'Pod') return undefined;
+  const answer = `${lack} because the pods of ${title(awaited)} are missing.`;
+  if (problem !== undefined) return through(answer, problem);
+  if ((awaited.object as Workload).spec?.replicas !== 0)
+    return because(
+      'workload',
+      answer,
+      [],
+      `Check when it runs pods with ${kubectl(awaited, 'describe', address(awaited))}.`,
+    );
+  const next = `Scale it up with ${kubectl(awaited, 'scale', address(awaited), '--replicas=1')}.`;
+  return because('workload', `${lack} because ${title(awaited)} is scaled to 0 replicas.`, [], next);
+}
