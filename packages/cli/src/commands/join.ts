@@ -4,7 +4,15 @@ import { ConfigMap, getCondition, lacksCniPlugin, Node } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { driverOf, LabFolder } from '@kubelab/lab';
-import { claimOf, freePort, otherClaims, withOwnName, writeClaim, writeNodeFiles } from '@kubelab/lab/folder';
+import {
+  claimOf,
+  freePort,
+  otherClaims,
+  takeCreationLock,
+  withOwnName,
+  writeClaim,
+  writeNodeFiles,
+} from '@kubelab/lab/folder';
 import { networkNames, probeNetns } from '@kubelab/lab/netns';
 import {
   type DriverName,
@@ -16,6 +24,7 @@ import {
   planJoined,
 } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
+import { tell } from '../as-called.ts';
 import { apiClient } from '../cluster/clients.ts';
 import { invalidValue } from '../core/flag-values.ts';
 import { discover } from '../join/discover.ts';
@@ -76,6 +85,7 @@ export const join = defineCommand({
     const name = nodeName(flags['node-name'], new Set(nodes.map(({ metadata }) => metadata.name)));
     const folderName = flags.name === COMMON.name.default ? name : flags.name;
     const folder = new LabFolder(folderName);
+    await using _lock = await takeCreationLock(folder, tell);
     if (existsSync(folder.path)) throw new UsageError(`${folder.path} already exists`, 'another --name');
     const addresses = nodes.flatMap(({ status }) => (status?.addresses ?? []).map((each) => each.address));
     const { memberCidr } = info;

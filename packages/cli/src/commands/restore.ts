@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
 import { removeObjects } from '@kubelab/lab/docker';
-import { claimPlan, withdrawClaim } from '@kubelab/lab/folder';
+import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
 import { membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { tell } from '../as-called.ts';
@@ -28,6 +28,7 @@ export const restore = defineCommand({
       throw new UsageError(`file not found: ${file}`, await hintForSave(flags.name, file));
     const header = await readHeader(file);
     const folder = new LabFolder(flags.name === COMMON.name.default ? header.plan.name : flags.name);
+    await using _lock = await takeCreationLock(folder, tell);
     if (existsSync(folder.path)) throw nameTaken(folder);
     await requireDriver(header.plan.driver, { mayInstall: false, tell });
     await requireProxyMode(header.plan, { mayInstall: false, tell });

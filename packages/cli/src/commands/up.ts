@@ -2,8 +2,8 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { featureGatesFlag, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
-import { driverOf, LabFolder, logFault, openCompose, type OpenLab } from '@kubelab/lab';
-import { claimPlan } from '@kubelab/lab/folder';
+import { driverOf, LabFolder, logFault, type OpenLab, openCompose } from '@kubelab/lab';
+import { claimPlan, takeCreationLock } from '@kubelab/lab/folder';
 import {
   apiAddress,
   type DriverName,
@@ -28,7 +28,7 @@ import { requireCniSupport } from '../up/cni.ts';
 import { proxyChoice, proxyFlags, requireProxyMode } from '../up/proxy-mode.ts';
 import { stopChangedParts } from '../up/renew-parts.ts';
 import { readConfigFile, requestOf, requireRoom } from '../up/request.ts';
-import { type Command, type CommandInput, COMMON, defineCommand, toggle } from './command.ts';
+import { COMMON, type Command, type CommandInput, defineCommand, toggle } from './command.ts';
 
 const flags = {
   config: {
@@ -147,6 +147,8 @@ const spec = {
     const config = kind?.config ?? (await readConfigFile(flags.config));
     const name = flags.name === COMMON.name.default ? (config.name ?? flags.name) : flags.name;
     const folder = new LabFolder(name);
+    // "kind create cluster" already holds the lock.
+    await using _lock = kind === undefined ? await takeCreationLock(folder, tell) : undefined;
     const state = await folder.read();
     const wanted = { ...requestOf(name, flags, config, state?.plan), kindCluster: kind?.cluster };
     requireRoom(wanted);

@@ -1,6 +1,7 @@
 import { errorMessage, readAtMost, UsageError } from '@kubelab/component-base';
 import { decodeText, readText } from '@kubelab/component-base/text';
 import { LabFolder, openLab } from '@kubelab/lab';
+import { takeCreationLock } from '@kubelab/lab/folder';
 import { upForKind } from '../commands/up.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { configOfText, FILE_BYTES_MAX } from '../up/request.ts';
@@ -20,6 +21,8 @@ export async function createCluster(flags: KindFlags): Promise<void> {
   requireKindFormat(yamlValue(text, source), source);
   const { cluster, config } = clusterConfig(await configOfText(text, source), flags, process.env);
   const folder = new LabFolder(labNameOf(cluster));
+  // The lock also covers the cleanup after a failure, which must not delete a cluster that another command has created.
+  await using _lock = await takeCreationLock(folder, tell);
   await requireNew(cluster, folder);
   const kubeconfig = kubeconfigTarget(flags.kubeconfig);
   for (const notice of config.notices) tell(`WARNING: ${notice}`);

@@ -2,15 +2,15 @@
 import { realpath } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
-import { LabFolder, openFolder, type OpenLab, operate, requireMember, setDown } from '@kubelab/lab';
-import { claimPlan } from '@kubelab/lab/folder';
+import { LabFolder, type OpenLab, openFolder, operate, requireMember, setDown } from '@kubelab/lab';
+import { claimPlan, takeCreationLock } from '@kubelab/lab/folder';
 import { findMember, LESSON_NODES, type MemberPlan, planLab } from '@kubelab/lab/plan';
 import { findProgram } from '@kubelab/lab/processes';
 import { FIRST_READY, SaveFolder, takeTurn } from '@kubelab/lab/saves';
 import { ensureTutor, firstMachine, type Host, type Lesson, readPlace } from '@kubelab/learn';
 import { asCalled } from '../as-called.ts';
-import { provideKubectl } from '../kubectl/provide.ts';
 import { setStopping } from '../cluster/end-pods.ts';
+import { provideKubectl } from '../kubectl/provide.ts';
 import { THIS_COMMAND } from '../this-command.ts';
 import { requireConsent } from './consent.ts';
 import { isWithinLesson } from './show.ts';
@@ -134,6 +134,8 @@ async function planLessonLab(
   const driver = await usableDriver(asked.driver, choice);
   await requireConsent(lessons, driver, yes);
   const request = { ...asked, driver, runtime: await chooseRuntime(driver, choice.tell) };
+  await using _lock = await takeCreationLock(folder, choice.tell);
+  if (await folder.isLab()) throw new Error(`another command has just created lab "${name}": try again`);
   const plan = await claimPlan(folder, undefined, request, (allocate) => planLab(request, allocate));
   await folder.create({ version: 1, plan, down: [] });
   await new SaveFolder(folder.images).setFirstDue(true);

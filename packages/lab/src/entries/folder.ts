@@ -4,8 +4,8 @@ export { claimOf, otherClaims, withdrawClaim, withOwnName, writeClaim } from '..
 export {
   DAEMON_CONFIG,
   daemonConfig,
-  engineEnvironment,
   type EngineSettings,
+  engineEnvironment,
   proxiesOfDaemon,
   readEngineSettings,
   readMachineConfig,
@@ -14,9 +14,9 @@ export {
 } from '../folder/engine-config.ts';
 export { EXACT, HARMLESS } from '../folder/exact-tar.ts';
 export { flushLab } from '../folder/flush.ts';
+export { takeCreationLock, withRemovalLock } from '../folder/locks.ts';
 export { readProxyFiles, writeNodeFiles } from '../folder/node-files.ts';
 export { giveToOwnerOf } from '../folder/owners.ts';
 export { ensurePki, pkiExpiry } from '../folder/pki.ts';
 export { labPkiPlan } from '../folder/pki-plan.ts';
-export { withRemovalLock } from '../folder/removal-lock.ts';
 export { gatewayAccess, storeAccess } from '../folder/store-access.ts';

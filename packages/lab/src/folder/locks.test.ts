@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { withRemovalLock } from './removal-lock.ts';
+import { takeCreationLock, withRemovalLock } from './locks.ts';
 
 test('removals of one lab run one after another, also after one has failed', async () => {
   const folder = `/labs/${randomUUID()}`;
@@ -20,7 +20,7 @@ test('removals of one lab run one after another, also after one has failed', asy
 
 test('a removal waits for another process, and continues when that is killed', async (t) => {
   const folder = `/labs/${randomUUID()}`;
-  const script = `const { withRemovalLock } = await import(${JSON.stringify(import.meta.resolve('./removal-lock.ts'))});
+  const script = `const { withRemovalLock } = await import(${JSON.stringify(import.meta.resolve('./locks.ts'))});
     await withRemovalLock('${folder}', () => {}, () => new Promise((end) => (console.log(), setTimeout(end, 60_000))));`;
   const other = spawn(process.execPath, ['--input-type=module', '-e', script]);
   t.after(() => other.kill());
@@ -29,4 +29,40 @@ test('a removal waits for another process, and continues when that is killed', a
   const onWait = (pid: number) => (awaited.push(pid), other.kill('SIGKILL'));
   await withRemovalLock(folder, onWait, () => Promise.resolve());
   assert.deepEqual(awaited, [other.pid]);
+});
+
+test('LOCK-1 of several creations only one finds no lab, and it can still remove the lab', async () => {
+  const folder = { name: 'x', path: `/labs/${randomUUID()}` };
+  let exists = false;
+  const create = async () => {
+    await using _lock = await takeCreationLock(folder, () => undefined);
+    if (exists) return 'exists';
+    await withRemovalLock(
+      folder.path,
+      () => assert.fail('the removal waits'),
+      () => delay(30),
+    );
+    exists = true;
+    return 'created';
+  };
+  assert.deepEqual((await Promise.all([create(), create(), create()])).sort(), [
+    'created',
+    'exists',
+    'exists',
+  ]);
+});
+
+test('LOCK-1 a creation waits for a removal', async () => {
+  const folder = { name: 'x', path: `/labs/${randomUUID()}` };
+  const told = Promise.withResolvers<string>();
+  const [creation] = await withRemovalLock(
+    folder.path,
+    () => undefined,
+    async () => {
+      const taking = takeCreationLock(folder, told.resolve);
+      assert.match(await Promise.race([told.promise, taking.then(() => 'taken')]), /is removing lab "x"/);
+      return [taking] as const;
+    },
+  );
+  await using _lock = await creation;
 });

@@ -1,0 +1,68 @@
+import { randomInt, randomUUID } from 'node:crypto';
+import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { startTimeOf } from '../processes/start-time.ts';
+import { claimsPathOf } from './claims.ts';
+
+type Activity = 'creating' | 'removing';
+
+/** Runs `remove` while no other process is removing the lab in `folder`. It does not wait for a creation, which may be stuck. */
+export async function withRemovalLock<T>(
+  folder: string,
+  onWait: (pid: number) => void,
+  remove: () => Promise<T>,
+): Promise<T> {
+  await using _lock = await takeLock(folder, 'removing', onWait);
+  return await remove();
+}
+
+/** LOCK-1: waits until no other process is creating, extending or removing this lab. Take it before you check whether the lab exists. */
+export async function takeCreationLock(
+  { name, path }: { readonly name: string; readonly path: string },
+  tell: (line: string) => void,
+): Promise<AsyncDisposable> {
+  const waiting = (what: string) => (pid: number) =>
+    tell(`Waiting for process ${pid}, which is ${what} lab "${name}"`);
+  const lock = await takeLock(path, 'creating', waiting('starting'));
+  await withRemovalLock(path, waiting('removing'), () => Promise.resolve());
+  return lock;
+}
+
+/**
+ * Each process writes a file and then looks for others, so of two at least one sees the other, withdraws and tries again. The file of a
+ * process that was killed is ignored.
+ */
+async function takeLock(
+  folder: string,
+  activity: Activity,
+  onWait: (pid: number) => void,
+): Promise<AsyncDisposable> {
+  const prefix = await claimsPathOf(resolve(folder)).catch(() => undefined);
+  if (prefix === undefined) return { [Symbol.asyncDispose]: () => Promise.resolve() };
+  const own = `${prefix}.${randomUUID()}.${activity}`;
+  const release = () => rm(own, { force: true });
+  const identity = `${process.pid}\n${await startTimeOf(process.pid)}`;
+  for (let attempt = 0; ; attempt++) {
+    // Removing a lab is how users free a full disk, so it goes ahead even if the file cannot be written.
+    await writeFile(`${own}.new`, identity)
+      .then(() => rename(`${own}.new`, own))
+      .catch(() => rm(`${own}.new`, { force: true }));
+    const holder = await otherHolder(prefix, own, activity);
+    if (holder === undefined) return { [Symbol.asyncDispose]: release };
+    await release();
+    if (attempt === 0) onWait(holder);
+    await delay(randomInt(50, 300));
+  }
+}
+
+async function otherHolder(prefix: string, own: string, activity: Activity): Promise<number | undefined> {
+  for (const name of await readdir(dirname(prefix))) {
+    const path = join(dirname(prefix), name);
+    if (path === own || !name.startsWith(basename(prefix)) || !name.endsWith(`.${activity}`)) continue;
+    const [pid, start] = (await readFile(path, 'utf8').catch(() => '')).split('\n');
+    if (start !== undefined && start === (await startTimeOf(Number(pid)))) return Number(pid);
+    await rm(path, { force: true }).catch(() => undefined);
+  }
+  return undefined;
+}
