@@ -20,21 +20,29 @@ export function yamlDocuments(text: string, file: string): Document.Parsed[] {
     uniqueKeys: false,
     logLevel: 'silent',
   });
-  const documents = [...composer.compose(tokensOf(text, file, lines), true, text.length)];
+  // A lone CR is a line break in YAML, but not for this parser.
+  const documents = [
+    ...composer.compose(tokensOf(text.replace(/\r(?!\n)/g, '\n'), file, lines), true, text.length),
+  ];
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error === undefined) return documents;
   const { line, col } = lines.linePos(error.pos[0]);
   throw new UsageError(`${file}: ${error.message} at line ${line}, column ${col}`);
 }
 
-/** The value of a text with one document, in which no key is doubled. `---` before and after it is accepted. */
-export function yamlValue(text: string, file: string): unknown {
-  const values = yamlDocuments(text, file)
+/** The values of the documents that are not empty. No key may be doubled. */
+export function yamlValues(text: string, file: string): unknown[] {
+  return yamlDocuments(text, file)
     .map((document) => {
       requireSingleKeys(document, file);
       return contentOf(document, file);
     })
     .filter((value) => value !== null);
+}
+
+/** The value of a text with one document. `---` before and after it is accepted. */
+export function yamlValue(text: string, file: string): unknown {
+  const values = yamlValues(text, file);
   if (values.length > 1) throw new UsageError(`${file} contains ${values.length} documents; expected one`);
   return values[0] ?? {};
 }

@@ -48,14 +48,15 @@ export class Fields {
   flag(name: string): boolean | undefined {
     const value = this.raw(name);
     if (value === undefined || typeof value === 'boolean') return value;
-    if (typeof value === 'string' && /^(true|yes|on)$/i.test(value)) return true;
-    if (typeof value === 'string' && /^(false|no|off)$/i.test(value)) return false;
-    return this.fail(name, 'expected true or false');
+    return (
+      (typeof value === 'string' ? booleanOf(value) : undefined) ?? this.fail(name, 'expected true or false')
+    );
   }
 
   choice<T extends string>(name: string, choices: readonly T[]): T | undefined {
     const value = this.text(name);
-    if (value === undefined) return undefined;
+    // As in kind, an empty string selects the default.
+    if (value === undefined || value === '') return undefined;
     return (
       choices.find((choice) => choice.toLowerCase() === value.toLowerCase()) ??
       this.fail(name, `expected ${choices.join(' or ')}`)
@@ -111,6 +112,12 @@ export class Fields {
       near === undefined ? `valid keys: ${this.#asked.join(', ')}` : `did you mean ${near}?`,
     );
   }
+}
+
+/** The booleans of YAML 1.1, which kind and kubectl accept. */
+export function booleanOf(text: string): boolean | undefined {
+  if (/^(true|yes|y|on)$/i.test(text)) return true;
+  return /^(false|no|n|off)$/i.test(text) ? false : undefined;
 }
 
 export function flagValue(text: string): string {

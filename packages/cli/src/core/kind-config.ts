@@ -40,13 +40,14 @@ export function readKindConfig(
     etcd: controlPlanes > 1 ? 3 : 1,
     apiservers: Math.max(1, Math.min(controlPlanes, 9)),
     nodes: nodes.map(({ role, node }) => (role === 'worker' ? node : controlPlaneNode(node, hasWorkers))),
-    apiPort: networking?.number('apiServerPort', 0, 65_535) || undefined,
-    apiAddress: networking?.text('apiServerAddress'),
+    // Both 0 and -1 mean any free port.
+    apiPort: Math.max(0, networking?.number('apiServerPort', -1, 65_535) ?? 0) || undefined,
+    apiAddress: networking?.text('apiServerAddress') || undefined,
     ...(networking?.flag('disableDefaultCNI') === true ? { cni: 'none' } : {}),
     ipFamily: networking?.choice('ipFamily', IP_FAMILIES),
     network: {
-      podSubnet: networking?.text('podSubnet'),
-      serviceSubnet: networking?.text('serviceSubnet'),
+      podSubnet: networking?.text('podSubnet') || undefined,
+      serviceSubnet: networking?.text('serviceSubnet') || undefined,
       dnsDomain: networking?.text('dnsDomain'),
     },
     ...readSwitches(fields),
@@ -108,7 +109,7 @@ function readKindPort(value: unknown, path: string, tell: KindReader['tell']): N
     tell(`${name} is ignored: SCTP ports cannot be published`);
     return [];
   }
-  if (fields.text('listenAddress') === undefined)
+  if (!fields.text('listenAddress'))
     tell(
       `${name} is published on 127.0.0.1 only: set "listenAddress: 0.0.0.0" to expose it to other machines, as kind does`,
     );
@@ -125,8 +126,9 @@ function kubeletArgs(
   tell: KindReader['tell'],
 ): KubeletArgs {
   const args: Record<string, string> = {};
-  for (const patch of patches) {
-    const { kind, apiVersion: _, nodeRegistration, ...others } = (parseYaml(patch) ?? {}) as KubeadmPatch;
+  // A patch can have several documents.
+  for (const patch of patches.flatMap((text) => parseYaml(text))) {
+    const { kind, apiVersion: _, nodeRegistration, ...others } = (patch ?? {}) as KubeadmPatch;
     const { kubeletExtraArgs, ...registration } = nodeRegistration ?? {};
     for (const key of [...Object.keys(others), ...Object.keys(registration)])
       tell(`kubeadmConfigPatches: ${key} of ${kind ?? 'a patch'} is ignored: kubelab does not use kubeadm`);

@@ -54,7 +54,7 @@ function quantity(fields: Fields, name: string, least: string): string | undefin
 
 export function readMount(value: unknown, path: string): NodeMount {
   const fields = new Fields(value, path);
-  const hostPath = fields.text('hostPath') ?? fields.fail('hostPath', 'the path on the host is required');
+  const hostPath = fields.text('hostPath') || fields.fail('hostPath', 'the path on the host is required');
   const mount = {
     hostPath,
     containerPath: fields.text('containerPath') ?? hostPath,
@@ -74,7 +74,7 @@ export function readPort(value: unknown, path: string): NodePort {
     containerPort,
     // kind also writes -1 for any free port.
     hostPort: Math.max(0, fields.number('hostPort', -1, PORT_MAX) ?? 0),
-    listenAddress: fields.text('listenAddress') ?? '127.0.0.1',
+    listenAddress: fields.text('listenAddress') || '127.0.0.1',
     protocol: fields.choice('protocol', ['TCP', 'UDP']) ?? 'TCP',
   };
   fields.end();

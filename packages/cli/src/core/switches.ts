@@ -1,12 +1,14 @@
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import type { LabConfig } from '@kubelab/lab/plan';
-import type { Fields } from './fields.ts';
+import { booleanOf, type Fields } from './fields.ts';
 
 /** Converts kind's map of enabled and disabled switches to the syntax of the members' flags. */
 export function readSwitches(fields: Fields): Pick<LabConfig, 'featureGates' | 'runtimeConfig'> {
   const words = (name: string) => {
-    const pairs = fields.flagPairs(name);
-    return pairs === undefined ? undefined : Object.entries(pairs).map(([key, value]) => `${key}=${value}`);
+    const pairs = fields.pairs(name);
+    return pairs === undefined
+      ? undefined
+      : Object.entries(pairs).map(([key, value]) => `${key}=${booleanOf(value) ?? value}`);
   };
   const featureGates = words('featureGates');
   const why = featureGates === undefined ? undefined : featureGatesFlag['feature-gates'].check(featureGates);

@@ -1,4 +1,5 @@
-import { dirname, resolve } from 'node:path';
+import { homedir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
 import { UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
@@ -64,12 +65,12 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
 }
 
 export async function configOfText(text: string, path: string): Promise<LabConfig> {
-  const { yamlValue } = await import('../yaml-file.ts');
+  const { yamlValue, yamlValues } = await import('../yaml-file.ts');
   const expanded = expandK3dVariables(text, process.env);
   const config = readLabConfig(yamlValue(expanded.text, path), path, (patch) =>
-    yamlValue(patch, `${path}: a patch`),
+    yamlValues(patch, `${path}: a patch`),
   );
-  const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), file);
+  const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), expandHome(file, path));
   const { registries, nodes, store, upstreamDir } = config;
   const ifNamed = (file: string | undefined) => file && absolute(file);
   return {
@@ -88,6 +89,16 @@ export async function configOfText(text: string, path: string): Promise<LabConfi
     })),
     registries: registries && { ...registries, certificates: registries.certificates?.map(absolute) },
   };
+}
+
+/** Other spellings that only a shell or Windows understands are rejected, because a missing folder would be created under that name. */
+function expandHome(file: string, source: string): string {
+  if (/^~(\/|$)/.test(file)) return join(homedir(), file.slice(1));
+  if (!/^([~$]|%\w+%|[a-z]:\\)/i.test(file)) return file;
+  throw new UsageError(
+    `${source}: cannot expand the path "${file}"`,
+    'use an absolute path, or start it with "~/" or "./"',
+  );
 }
 
 /**
