@@ -1,6 +1,6 @@
 /** Watches every kind of a cluster directly, and logs all changes. */
 import { isStatus, type KubeObject, qualifiedResource, type ResourceType } from '@kubelab/api';
-import { discoverResources } from '@kubelab/api/discovery';
+import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
 import { realClock } from '@kubelab/component-base';
 import { type Change, revisionOf } from './core/run.ts';
@@ -31,6 +31,8 @@ export function isLeaderLock({ metadata }: KubeObject): boolean {
 
 export class Observer implements Disposable {
   changes: Change[] = [];
+  /** The result of the last discovery, in all versions. */
+  resources: readonly DiscoveredResource[] = [];
   onChange: (change: Change) => void = () => undefined;
   readonly client: KubeClient;
   readonly #watched = new Map<string, Watched>();
@@ -104,7 +106,8 @@ export class Observer implements Disposable {
   /** Starts to watch the kinds that are new. */
   #discover(): Promise<void> {
     const discover = async () => {
-      const { resources } = await discoverResources((path) => this.client.raw('get', path));
+      const { resources, allVersions } = await discoverResources((path) => this.client.raw('get', path));
+      this.resources = allVersions;
       const added = resources.filter((type) => {
         const name = qualifiedResource(type);
         return type.verbs.includes('watch') && !UNOBSERVED.test(name) && !this.#watched.has(name);

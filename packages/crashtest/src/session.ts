@@ -3,8 +3,8 @@ import { copyFile } from 'node:fs/promises';
 import { type ClientConfig, createClient, loadKubeconfig } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { type Baseline, disagreements, learnBaseline } from './core/checks.ts';
-import { ignoring } from './core/fields.ts';
 import { keyOfSymptom } from './core/findings.ts';
+import { ignoring, unusedPatterns } from './core/ignore.ts';
 import { learnPace, UNKNOWN_PACE } from './core/pace.ts';
 import type { Subject } from './core/replay-file.ts';
 import { type Fault, type Run, writeCount } from './core/run.ts';
@@ -55,7 +55,7 @@ export class Session implements Disposable {
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    this.#ignores = ignoring(options.subject.ignore);
+    this.#ignores = ignoring(options.subject.ignore, () => this.#connection?.observer.resources);
   }
 
   /** Throws if the undisturbed runs fail or disagree. */
@@ -73,6 +73,7 @@ export class Session implements Disposable {
         settleMsMax: RESTLESS_MS.undisturbed + (settleMs ?? 0),
         signal,
       });
+      if (isFirst) this.#warnOfUnusedPatterns(run, tell);
       const [symptom] = symptoms;
       if (symptom !== undefined) {
         const hint = symptom.message.includes('keeps changing')
@@ -97,6 +98,15 @@ export class Session implements Disposable {
     if (lines.length === 0) return baseline;
     const hint = 'Make the workload wait for the operator, raise --settle, or mask a kind with --ignore.';
     throw new Error(['the undisturbed runs disagree.', ...lines.map((line) => `  ${line}`), hint].join('\n'));
+  }
+
+  #warnOfUnusedPatterns({ initial, changes }: Run, tell: (line: string) => void): void {
+    const objects = [...changes.map(({ object }) => object), ...initial];
+    const resources = this.#connection?.observer.resources ?? [];
+    for (const pattern of unusedPatterns(this.#options.subject.ignore, resources, objects))
+      tell(
+        `Warning: --ignore "${pattern}" matched nothing in this run. Use KIND, FIELD or KIND:FIELD; single objects cannot be ignored.`,
+      );
   }
 
   /** The time after which a first attempt stops waiting for the operator. */

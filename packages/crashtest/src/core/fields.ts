@@ -23,24 +23,6 @@ const MASKED = new RegExp(
 );
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)?/g;
 
-/**
- * A pattern is a kind (`ConfigMap`), a field with everything below it (`status.lastSeen`), or both (`Database:status.lastSeen`).
- * `*` matches any text.
- */
-export function ignoring(patterns: readonly string[]): Ignores {
-  const parts = patterns.map((pattern) =>
-    pattern
-      .replace(/^\./, '')
-      .replace(/[.+?^${}()|[\]\\]/g, '\\$&')
-      .replace(/^(\w+):(\\\.)?/, '$1\\.')
-      .replaceAll('*', '.*'),
-  );
-  const matcher = new RegExp(`(^|\\.)(${parts.join('|')})($|[.[])`, 'i');
-  const kinds = new RegExp(`^(${parts.join('|')})$`, 'i');
-  return (kind, path) =>
-    patterns.length > 0 && (kinds.test(kind) || kinds.test(`${kind}s`) || matcher.test(`${kind}.${path}`));
-}
-
 /** Merges the fields of the objects that share an id. `rename` replaces generated names and UIDs in keys and values. */
 export function fieldsOf(
   objects: readonly KubeObject[],

@@ -1,7 +1,7 @@
 /** Builds recorded runs for tests. */
 import type { KubeObject } from '@kubelab/api';
 import { learnBaseline } from '../core/checks.ts';
-import { ignoring } from '../core/fields.ts';
+import { ignoring } from '../core/ignore.ts';
 import type { Change, Read, Run, Write } from '../core/run.ts';
 
 type Content = { readonly metadata?: object; readonly [field: string]: unknown };
@@ -72,6 +72,6 @@ export type Story = (run: RunBuilder) => RunBuilder;
 export function baselineOf(story: Story, { reads = [] as Read[], ignore = [] as string[] } = {}) {
   return learnBaseline(
     ['aaaaa', 'bbbbb', 'ccccc'].map((seed) => story(new RunBuilder(seed)).build(reads)),
-    ignoring(ignore),
+    ignoring(ignore, () => undefined),
   );
 }

@@ -1,0 +1,61 @@
+/** The patterns of `--ignore`. */
+import type { KubeObject } from '@kubelab/api';
+import type { DiscoveredResource } from '@kubelab/api/discovery';
+import { kindNamed } from '@kubelab/inspect/why';
+import { fieldsOf, type Ignores } from './fields.ts';
+
+/**
+ * A pattern is a kind (`ConfigMap`), a field with everything below it (`status.lastSeen`), or both (`Database:status.lastSeen`).
+ * `*` matches any text. A kind can have any name that kubectl accepts, once `resources` has returned it: an operator may install its own CRDs.
+ */
+export function ignoring(
+  patterns: readonly string[],
+  resources: () => readonly DiscoveredResource[] | undefined,
+): Ignores {
+  const literal = matching(patterns);
+  const resolved = new Map<string, Ignores>();
+  let known: readonly DiscoveredResource[] | undefined;
+  return (kind, path) => {
+    if (known !== resources()) {
+      known = resources();
+      for (const pattern of patterns) {
+        const [name = '', ...field] = pattern.split(':');
+        const named = kindNamed(known ?? [], name)?.kind;
+        const matches = matching([[named, ...field].join(':')]);
+        if (named !== undefined)
+          resolved.set(pattern, (other, inner) => other === named && matches(other, inner));
+      }
+    }
+    return literal(kind, path) || resolved.values().some((matches) => matches(kind, path));
+  };
+}
+
+function matching(patterns: readonly string[]): Ignores {
+  const parts = patterns.map((pattern) =>
+    pattern
+      .replace(/^\./, '')
+      .replace(/[.+?^${}()|[\]\\]/g, '\\$&')
+      .replace(/^(\w+):(\\\.)?/, '$1\\.')
+      .replaceAll('*', '.*'),
+  );
+  const matcher = new RegExp(`(^|\\.)(${parts.join('|')})($|[.[])`, 'i');
+  const kinds = new RegExp(`^(${parts.join('|')})$`, 'i');
+  return (kind, path) =>
+    patterns.length > 0 && (kinds.test(kind) || kinds.test(`${kind}s`) || matcher.test(`${kind}.${path}`));
+}
+
+/** The patterns that mask nothing in these objects. */
+export function unusedPatterns(
+  patterns: readonly string[],
+  resources: readonly DiscoveredResource[],
+  objects: readonly KubeObject[],
+): string[] {
+  return patterns.filter((pattern) => {
+    const ignores = ignoring([pattern], () => resources);
+    let isUsed = false;
+    return !objects.some((object) => {
+      fieldsOf([object], (kind, path) => (isUsed ||= ignores(kind, path)));
+      return isUsed;
+    });
+  });
+}
