@@ -3,8 +3,8 @@ import { lstatSync } from 'node:fs';
 import { chmod, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 
 /**
- * Writes a private file at a path that the user has chosen. A regular file is replaced atomically, and links to it are kept. Anything that a
- * rename would destroy or cannot replace, such as a device, a pipe or a bind mount, is written in place.
+ * Writes a private file at a path that the user has chosen. A regular file is replaced atomically, and links to it are kept.
+ * Anything that a rename would destroy or cannot replace, such as a device, a pipe or a bind mount, is written in place.
  * `prepare` can change the owner and mode of the new file before it replaces the old one.
  */
 export async function replaceFile(

@@ -6,7 +6,7 @@ import { fieldsOf, type Ignores } from './fields.ts';
 
 /**
  * A pattern is a kind (`ConfigMap`), a field with everything below it (`status.lastSeen`), or both (`Database:status.lastSeen`).
- * `*` matches any text. A kind can have any name that kubectl accepts, once `resources` has returned it: an operator may install its own CRDs.
+ * `*` matches any text. A kind can have any name that kubectl accepts, once `resources` has returned it.
  */
 export function ignoring(
   patterns: readonly string[],

@@ -68,7 +68,9 @@ export const webhookRules: Rules<ValidatingWebhookConfiguration, Backends> = {
 
 /** The step for a CRD whose conversion webhook fails. */
 export function conversionStep(command: string): string {
-  return `Restore the conversion webhook, or turn conversion off with ${command}. Without it, objects only get a new \`apiVersion\`, and can lose the fields that differ between versions.`;
+  const loss =
+    'Without it, objects only get a new `apiVersion`, and can lose the fields that differ between versions.';
+  return `Restore the conversion webhook, or turn conversion off with ${command}. ${loss}`;
 }
 
 export const NO_CONVERSION = { spec: { conversion: { strategy: 'None', webhook: null } } };

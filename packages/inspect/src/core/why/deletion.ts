@@ -106,7 +106,7 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
   const until = (what: string) => `${title(facts)} is stuck in Terminating until ${what}.`;
   if (users.length > 0) {
     const remove = kubectl(facts, 'delete', 'pod', ...users.slice(0, 5));
-    const next = `Those pods can still use the claim. To complete the deletion, run ${remove}, and scale down a workload that would recreate them.`;
+    const next = `To complete the deletion, run ${remove}, and scale down a workload that would recreate those pods.`;
     return because('finalizer', until('no pod uses it'), [...held, `pods: ${some(users)}`], next);
   }
   const { spec, status } = object as PersistentVolume;
@@ -114,7 +114,8 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
     const { namespace, name = '' } = spec?.claimRef ?? {};
     const answer = `${title(facts)} is Terminating, but pods can use it as before until its claim ${namespace}/${name} is deleted.`;
     const remove = kubectlIn(namespace, 'delete', 'pvc', name);
-    const next = `Keep the claim for as long as you need the volume. ${dataWarning(nameOf(object), object as PersistentVolume)} The deletion cannot be undone, and ${remove} completes it.`;
+    const warning = dataWarning(nameOf(object), object as PersistentVolume);
+    const next = `Keep the claim while you need the volume. ${warning} The deletion cannot be undone, and ${remove} completes it.`;
     return because('finalizer', answer, held, next);
   }
   // A finalizer that none of Kubernetes' controllers removes is the likelier obstacle.
@@ -126,7 +127,7 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
   const removed = until(`its finalizer ${finalizer} is removed`);
   if (PROTECTIVE.test(finalizer)) {
     const next =
-      'Check that the controller that owns this finalizer is running, and read its log. Do not remove the finalizer: it protects a resource that may still be in use.';
+      'Read the log of the controller that owns it. Do not remove the finalizer: it protects a resource that may still be in use.';
     return because('finalizer', removed, held, next);
   }
   const path = `/metadata/finalizers/${finalizers.indexOf(finalizer)}`;
@@ -135,7 +136,8 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
     { op: 'remove', path },
   ]);
   const command = kubectl(facts, 'patch', address(facts), '--type=json', '-p', change);
-  const next = `Start the controller that owns this finalizer. As a last resort, ${command} skips its cleanup, which can lose data or leave resources behind.`;
+  const skip = `As a last resort, ${command} skips its cleanup, which can lose data or leave resources behind.`;
+  const next = `Start the controller that owns this finalizer. ${skip}`;
   return because('finalizer', removed, held, next);
 }
 

@@ -112,7 +112,8 @@ function whyFailed(facts: Known<Job>, counts: string, pod?: Explanation): Explan
   const failure = trueCondition(facts.object, 'Failed', 'FailureTarget');
   if (failure === undefined) return undefined;
   const evidence = [conditionText(failure), counts];
-  const again = `A failed Job is not retried: save the logs that you need, delete it with ${kubectl(facts, 'delete', 'job', facts.subject.name)} and create it again.`;
+  const remove = kubectl(facts, 'delete', 'job', facts.subject.name);
+  const again = `A failed Job is not retried: save the logs that you need, delete it with ${remove} and create it again.`;
   if (failure.reason === 'DeadlineExceeded') {
     const rejection = eventText(facts.events.find(({ reason }) => reason === 'FailedCreate'));
     const next = `Raise \`activeDeadlineSeconds\`, or find out what delayed it. ${again}`;

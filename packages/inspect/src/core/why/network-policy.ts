@@ -106,16 +106,18 @@ export async function checkPolicies(
       blocked.length === pods.length ? 'every endpoint' : `${blocked.length} of ${pods.length} endpoints`;
     const target = `${port.protocol ?? 'TCP'} port ${port.targetPort ?? port.port}`;
     const clients = client?.description ?? 'its clients';
+    const edit = kubectlIn(metadata.namespace, 'edit', 'networkpolicy', names[0]);
     return because(
       'network-policy',
       `NetworkPolicy ${some(names)} isolates ${which} of Service ${metadata.name}, and no rule admits ${clients} to ${target}.`,
       [`isolated pods: ${some(blocked.map(nameOf))}`],
-      `Add an \`ingress\` rule that admits ${clients} to ${target}, in a new policy or with ${kubectlIn(metadata.namespace, 'edit', 'networkpolicy', names[0])}.`,
+      `Add an \`ingress\` rule that admits ${clients} to ${target}, in a new policy or with ${edit}.`,
     );
   }
   if (restricted.length === 0) return undefined;
+  const limiting = some(namesFor(restricted));
   return unknown(
-    `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${some(namesFor(restricted))} admits only some clients. Check that yours is among them.`,
+    `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${limiting} admits only some clients. Check that yours is among them.`,
     'its endpoints, and the ports that the policies allow; no request was sent',
   );
 }

@@ -70,7 +70,8 @@ export const podRules: Rules<Pod, Related> = {
     const owner = controllerOf(facts.object);
     if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || !isOutdated(facts)) return found;
     const answer = `${title(facts)} was created from an older template, and ${owner?.kind} ${owner?.name} does not replace it by itself.`;
-    const next = `Delete it with ${kubectl(facts, 'delete', 'pod', facts.subject.name)}. Its replacement uses the current template.${lossWarning(facts.object)}`;
+    const remove = kubectl(facts, 'delete', 'pod', facts.subject.name);
+    const next = `Delete it with ${remove}. Its replacement uses the current template.${lossWarning(facts.object)}`;
     return because('outdated', answer, [found.answer, ...found.evidence], next);
   },
 };

@@ -264,7 +264,7 @@ export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = 
       );
     }
     if (status?.phase === 'Released' || status?.phase === 'Failed') {
-      const next = `Check that its provisioner is running. Otherwise, if you no longer need its data, delete it with ${remove} and clean up its storage yourself.`;
+      const next = `Check that its provisioner is running. If you no longer need its data, run ${remove} and clean up its storage.`;
       return because(
         'reclaim',
         `${title(facts)} has not been reclaimed since its claim ${claim} was deleted.`,
