@@ -139,6 +139,8 @@ export class ClaimManager {
       );
     const before = state.get(uid);
     const drivers = [...new Set((allocation?.devices?.results ?? []).map(({ driver }) => driver))];
+    // A recorded claim can only be released through its drivers, so a pod whose driver is missing would be stuck in Terminating.
+    for (const driver of drivers) this.#driver(driver);
     const podUids = [...new Set([...(before?.podUids ?? []), podUid])];
     const answers = new Map(drivers.map((driver) => [driver, before?.drivers[driver] ?? null]));
     const record = () =>

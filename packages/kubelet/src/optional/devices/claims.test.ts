@@ -178,6 +178,14 @@ suite('claims for devices', () => {
     assert.deepEqual([...(await manager.podUids())], ['a']);
   });
 
+  test('a pod whose driver never registered can be deleted', async () => {
+    const stateFile = join(folder, 'no-driver');
+    const manager = new ClaimManager({ client, clock: realClock, stateFile, driver: () => undefined });
+    await assert.rejects(manager.prepare(podOf('a')), /is not registered/);
+    await manager.release('a');
+    assert.deepEqual([...(await manager.podUids())], []);
+  });
+
   test('a driver is reachable only while its socket accepts connections', async () => {
     assert.equal(await drivers.get(DRIVER)?.isReachable(), true);
     const killed = await connectDraDriver(DRIVER, join(folder, 'state'), ['v1.DRAPlugin'], health);
