@@ -218,7 +218,7 @@ export class Scheduler {
     const found = findFeasible(info, profile, search);
     if (cluster.nodes.length > 0) this.#nextNode = (this.#nextNode + found.examined) % cluster.nodes.length;
     if (found.diagnosis !== undefined) {
-      tell('unschedulable');
+      tell(found.diagnosis.preFilter?.isError === true ? 'error' : 'unschedulable');
       this.#fail(queued, profile, found.diagnosis);
       return;
     }
@@ -413,6 +413,10 @@ export class Scheduler {
 
   #fail(queued: QueuedPod, profile: Profile, diagnosis: Diagnosis): void {
     const { info } = queued;
+    if (diagnosis.preFilter?.isError === true) {
+      const { plugin, reasons } = diagnosis.preFilter;
+      return this.#retry(queued, `running "${plugin}" filter plugin: ${reasons.join(', ')}`);
+    }
     const rejectedBy = new Set([...diagnosis.verdicts.values()].map(({ plugin }) => plugin));
     if (diagnosis.preFilter !== undefined) rejectedBy.add(diagnosis.preFilter.plugin);
     this.#queue.reject(queued, rejectedBy, this.#deps.clock.monotonic());

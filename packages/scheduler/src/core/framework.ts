@@ -25,6 +25,8 @@ export interface Rejection {
   readonly reasons: readonly string[];
   /** True if removing pods from the node would not help. */
   readonly isUnresolvable?: boolean;
+  /** True if the filter failed. The attempt then fails even if another node fits, so that the error is not hidden. */
+  readonly isError?: boolean;
 }
 
 /** A rejection that evicting other pods would not change. */
@@ -122,7 +124,7 @@ export interface DevicePlans {
 
 export interface DevicePlan {
   /** The reason why the node does not have the devices. */
-  refusal(node: AnyNode): string | undefined;
+  refusal(node: AnyNode): Rejection | undefined;
   /** Higher if the node has the devices that the pod would rather have. */
   preference(node: AnyNode): number;
 }

@@ -60,6 +60,9 @@ export function findFeasible(
     else verdicts.set(node.name, verdict);
   }
   // #endregion
+  const error = verdicts.values().find(({ isError }) => isError === true);
+  if (error !== undefined)
+    return { examined, diagnosis: { nodeCount, verdicts: new Map(), preFilter: error } };
   return feasible.length === 0
     ? { examined, diagnosis: { nodeCount, verdicts } }
     : { examined, feasible, verdicts };

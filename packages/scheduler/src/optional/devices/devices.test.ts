@@ -92,6 +92,18 @@ test('a claim gets a device that its expressions match, and its pod the node tha
   assert.equal(status?.reservedFor?.[0]?.name, 'p');
 });
 
+test('a selector that fails on one node keeps the pod pending, although another node fits', async (t) => {
+  const { client, settle, stop } = await start();
+  t.after(stop);
+  const attributes = `device.attributes["${DRIVER}"]`;
+  client.seed(ResourceClaim, claim('wrong', one(`${attributes}.model == "small" || ${attributes}.missing`)));
+  client.seed(Pod, using('p', 'wrong'));
+  assert.equal(await settle('p'), undefined);
+  const [condition] = client.find(Pod, 'default/p')?.status?.conditions ?? [];
+  assert.equal(condition?.reason, 'SchedulerError');
+  assert.match(condition?.message ?? '', /^running "DynamicResources" filter plugin: .*CEL runtime error/);
+});
+
 test('DRA-1 no device is given to two claims; a pod for which none is left waits until one is free', async (t) => {
   const { client, placed, settle, devices, stop } = await start();
   t.after(stop);

@@ -8,9 +8,6 @@ export const dynamicResources: FilterPlugin = {
     const plan = devices?.planFor(pod);
     if (plan === undefined) return undefined;
     if (typeof plan === 'string') return unresolvable(plan);
-    return ({ node }) => {
-      const why = plan.refusal(node);
-      return why === undefined ? undefined : unresolvable(why);
-    };
+    return ({ node }) => plan.refusal(node);
   },
 };

@@ -1,5 +1,5 @@
 import { type AllocationResult, nodeSelectorMatcher, podRequests } from '@kubelab/api';
-import type { DevicePlan } from '../../core/framework.ts';
+import { type DevicePlan, type Rejection, unresolvable } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 import { AllocationError, chooseDevices } from './core/allocate.ts';
@@ -35,15 +35,18 @@ export class PodPlan implements DevicePlan {
   readonly #input: PlanInput;
   readonly #open: readonly AnyClaim[];
   readonly #known = new WeakMap<AnyNode, NodePlan | string>();
+  readonly #nodesWithErrors = new WeakSet<AnyNode>();
 
   constructor(input: PlanInput) {
     this.#input = input;
     this.#open = input.claims.filter(({ status }) => status?.allocation === undefined);
   }
 
-  refusal(node: AnyNode): string | undefined {
+  refusal(node: AnyNode): Rejection | undefined {
     const plan = this.on(node);
-    return typeof plan === 'string' ? plan : undefined;
+    return typeof plan === 'string'
+      ? { ...unresolvable(plan), isError: this.#nodesWithErrors.has(node) }
+      : undefined;
   }
 
   on(node: AnyNode): NodePlan | string {
@@ -89,8 +92,9 @@ export class PodPlan implements DevicePlan {
       );
       return { allocations: new Map(allocations), extended };
     } catch (error) {
-      if (error instanceof AllocationError) return error.message;
-      throw error;
+      if (!(error instanceof AllocationError)) throw error;
+      this.#nodesWithErrors.add(node);
+      return error.message;
     }
   }
 
