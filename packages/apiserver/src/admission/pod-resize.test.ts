@@ -53,6 +53,7 @@ suite('admission of a pod resize', () => {
   const resources = (cpu: string) => ({ resources: { requests: { cpu } } });
   const sizes: Readonly<Record<string, (cpu: string) => object>> = {
     InPlacePodLevelResourcesVerticalScaling: resources,
+    InPlacePodVerticalScalingInitContainers: (cpu) => ({ initContainers: [container('init', { cpu })] }),
   };
   for (const [feature, sized] of Object.entries(sizes)) {
     test(`a resize that needs ${feature} is rejected unless the node declares it`, async () => {
