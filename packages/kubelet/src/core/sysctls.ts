@@ -3,8 +3,11 @@ import type { Refusal } from './admission.ts';
 import type { PodObject } from './types.ts';
 
 /** Parameters that cannot affect other pods or the node. */
-const SAFE =
-  /^(kernel\.shm_rmid_forced|net\.ipv4\.(ip_(local_port_range|local_reserved_ports|unprivileged_port_start)|ping_group_range|tcp_(syncookies|fin_timeout|keepalive_(time|intvl|probes)|[rw]mem)))$/;
+const SAFE = [
+  /^kernel\.shm_rmid_forced$/,
+  /^net\.ipv4\.(ip_local_port_range|ip_local_reserved_ports|ip_unprivileged_port_start|ping_group_range)$/,
+  /^net\.ipv4\.tcp_(syncookies|fin_timeout|keepalive_(time|intvl|probes)|rmem|wmem)$/,
+];
 const OF_IPC_NAMESPACE = /^(kernel\.(sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs\.mqueue\.)/;
 
 /** The name with dots as separators. If its first separator is a slash, dots and slashes swap roles. */
@@ -36,7 +39,7 @@ export function sysctlRefusal({ spec }: PodObject, allowed: readonly string[]): 
     });
     const matches = (pattern: string) =>
       pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
-    if (!SAFE.test(name) && !allowed.some(matches)) return refusal('not allowlisted');
+    if (!SAFE.some((safe) => safe.test(name)) && !allowed.some(matches)) return refusal('not allowlisted');
     const namespace = namespaceOf(name) ?? 'IPC';
     if ((namespace === 'Net' ? spec.hostNetwork : spec.hostIPC) === true)
       return refusal(`not allowed with host ${namespace} enabled`);

@@ -87,7 +87,7 @@ export class PodCgroups {
     }
   }
 
-  /** Changes the pod's limits from those of `before` to those of `pod`. Limits grow before `change` resizes the containers, and shrink after it. */
+  /** Gives the pod its new limits. They grow before `change` resizes the containers, and shrink after it. */
   async resize(before: PodObject, pod: PodObject, change: () => Promise<void>): Promise<void> {
     const cgroup = this.parentOf(pod);
     if (cgroup === undefined) return change();
