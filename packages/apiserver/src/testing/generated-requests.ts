@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { qualifiedResource } from '@kubelab/api';
 import { definitionOf, resources, type ServedResource } from '@kubelab/api/server';
 import { anyObject, anyValue, randomFrom } from '@kubelab/api/testing';
+import { realClock } from '@kubelab/component-base';
 import { type Asked, Harness } from './harness.ts';
 import { SAMPLES } from './samples.ts';
 import { wholeBody } from '../core/large-body.ts';
@@ -118,7 +119,8 @@ export async function sendGenerated(options: {
   readonly seed: number;
   readonly count: number;
 }): Promise<void> {
-  const api = await Harness.start();
+  // No controller writes the status of quotas here, so a fast clock shortens the wait for it.
+  const api = await Harness.start({ clock: { ...realClock, monotonic: () => realClock.monotonic() * 50 } });
   await api.make('/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } });
   const random = randomFrom(options.seed);
   try {
