@@ -30,6 +30,11 @@ export class Backends {
     if (this.#users.size === 0) this.stop();
   }
 
+  /** Whether there is an Ingress or a Gateway to serve. */
+  get isNeeded(): boolean {
+    return this.#users.size > 0;
+  }
+
   /** Certificates that BackendTLSPolicies name, and headers of Ingresses, are in ConfigMaps, which are seldom needed. */
   needConfigMaps(user: string, isWanted: boolean): void {
     if (isWanted) this.#readers.add(user);

@@ -6,7 +6,10 @@ export const flags = {
   ...servingFlags(10_254),
   kubeconfig: { type: 'string', required: true, description: 'the kubeconfig file for the API server' },
   master: { type: 'list', description: "the URLs of the API servers, in place of the kubeconfig's" },
-  'node-name': { type: 'string', description: 'the name of this node, for the log' },
+  'node-name': {
+    type: 'string',
+    description: 'the name of this node, whose hostNetwork pods may take over the ports',
+  },
   'node-ip': {
     type: 'string',
     required: true,

@@ -16,6 +16,7 @@ import { flags } from './flags.ts';
 import { PARTS } from './optional/parts.ts';
 import { RoutesWatcher } from './routes-watcher.ts';
 import { IngressServer, type IngressServerOptions } from './server.ts';
+import { sharePorts } from './share-ports.ts';
 
 export const ingress: ComponentOptions<typeof flags> = {
   name: 'ingress',
@@ -61,6 +62,7 @@ export const ingress: ComponentOptions<typeof flags> = {
     await routes.start();
     for (const startPart of PARTS) startPart(deps, server);
     await server.start();
+    if (flags['node-name'] !== undefined) sharePorts(deps, server, flags['node-name']);
 
     // 4. Serve health and metrics.
     const metrics = () => metricsText([requests.family]);

@@ -24,6 +24,11 @@ export class PortFront {
     return listen(this.#server, { port, host: address });
   }
 
+  /** Frees the port until `listen` is called again. Open connections continue. */
+  release(): void {
+    if (this.#server.listening) this.#server.close();
+  }
+
   get port(): number {
     const address = this.#server.address();
     return typeof address === 'object' && address !== null ? address.port : 0;

@@ -60,6 +60,21 @@ export class IngressServer {
     await this.#https.listen(this.options.flags['https-port'], this.address);
   }
 
+  /** Frees the HTTP or HTTPS port if the predicate is true for it, and otherwise listens on it again. Throws if a port is in use. */
+  async leavePorts(isForOthers: (port: number) => boolean): Promise<void> {
+    const { 'http-port': plain, 'https-port': secure } = this.options.flags;
+    const fronts = [
+      [this.#http, plain],
+      [this.#https, secure],
+    ] as const;
+    await Promise.all(
+      fronts.map(async ([front, port]) => {
+        if (isForOthers(port)) front.release();
+        else if (front.port === 0) await front.listen(port, this.address);
+      }),
+    );
+  }
+
   get ports(): { readonly http: number; readonly https: number } {
     return { http: this.#http.port, https: this.#https.port };
   }

@@ -99,6 +99,7 @@ export const componentRoles: readonly BootstrapRole[] = [
     name: 'kubelab:ingress',
     rules: [
       allow('list watch').of('networking.k8s.io', 'ingresses ingressclasses'),
+      allow('list watch').of('', 'pods'),
       allow('create').of('networking.k8s.io', 'ingressclasses'),
       allow('patch update').of('networking.k8s.io', 'ingresses/status'),
       allow('list watch').of('apiextensions.k8s.io', 'customresourcedefinitions'),

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Pod } from '@kubelab/api';
+import { createInformerFactory } from '@kubelab/client';
+import { FakeKubeClient } from '@kubelab/client/testing';
+import { seededRandom, silentLogger as log } from '@kubelab/component-base';
+import { FakeClock } from '@kubelab/component-base/testing';
+import type { IngressDeps } from './deps.ts';
+import type { IngressServer } from './server.ts';
+import { sharePorts } from './share-ports.ts';
+
+test('hostNetwork pods get the ports that they declare, and both ports while there are no routes', async (t) => {
+  const clock = new FakeClock();
+  const client = new FakeKubeClient({ clock });
+  const stop = new AbortController();
+  t.after(() => stop.abort());
+  const backends = { isNeeded: false };
+  const createInformers = () => createInformerFactory(client, { clock, log, random: seededRandom(1) });
+  let freed: number[] = [];
+  const leavePorts = async (isForPods: (port: number) => boolean) =>
+    void (freed = [80, 443].filter(isForPods));
+  const deps = { backends, clock, log, createInformers, signal: stop.signal };
+  sharePorts(deps as unknown as IngressDeps, { leavePorts } as IngressServer, 'node-1');
+  const settle = async () => {
+    for (let i = 0; i < 3; i++) await clock.advance(1000);
+    return freed;
+  };
+  const metadata = { name: 'web', namespace: 'default' };
+  const containers = [{ name: 'web', ports: [{ containerPort: 443 }] }];
+  await client.create(Pod, { metadata, spec: { nodeName: 'node-1', hostNetwork: true, containers } });
+  assert.deepEqual(await settle(), [80, 443]);
+  backends.isNeeded = true;
+  assert.deepEqual(await settle(), [443]);
+  client.removeNow(Pod, 'default/web');
+  assert.deepEqual(await settle(), []);
+});

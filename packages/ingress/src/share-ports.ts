@@ -1,0 +1,46 @@
+import { isPodTerminal, MEMBERS_SCHEDULER, Pod } from '@kubelab/api';
+import { errorMessage, type Timer } from '@kubelab/component-base';
+import type { IngressDeps } from './deps.ts';
+import type { IngressServer } from './server.ts';
+
+/** While the node has such pods, new routes and ports that have become free are noticed at this interval. */
+const CHECK_MS = 1000;
+
+/**
+ * Leaves the HTTP and HTTPS ports to pods in the node's network: a port that one of them declares, and both ports while there is no Ingress
+ * or Gateway, because pods need not declare their ports.
+ */
+export function sharePorts(deps: IngressDeps, server: IngressServer, nodeName: string): void {
+  const { backends, clock, log, signal } = deps;
+  const informers = deps.createInformers();
+  const fieldSelector = `spec.nodeName=${nodeName},spec.hostNetwork=true,spec.schedulerName!=${MEMBERS_SCHEDULER}`;
+  const pods = informers.filtered(Pod, { fieldSelector });
+  let timer: Timer | undefined;
+  let updating = Promise.resolve();
+
+  async function update(): Promise<void> {
+    timer?.cancel();
+    if (signal.aborted) return;
+    const running = pods.list().filter((pod) => !isPodTerminal(pod));
+    const declared = running
+      .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])])
+      .flatMap(({ ports = [] }) => ports.filter(({ protocol = 'TCP' }) => protocol === 'TCP'));
+    const isForPods = (port: number) =>
+      (running.length > 0 && !backends.isNeeded) || declared.some((one) => one.containerPort === port);
+    try {
+      await server.leavePorts(isForPods);
+      if (running.length === 0) return;
+    } catch (error) {
+      log.debug('port still in use', { err: errorMessage(error) });
+    }
+    timer = clock.setTimer(CHECK_MS, changed);
+  }
+
+  function changed(): void {
+    updating = updating.then(update);
+  }
+
+  pods.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
+  signal.addEventListener('abort', () => timer?.cancel());
+  informers.start(signal);
+}
