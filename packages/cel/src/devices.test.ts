@@ -65,3 +65,8 @@ test('wrong and expensive expressions are refused', () => {
   assert.equal(highestCostOf(nested), 85_555_551);
   assert.deepEqual(deviceSelectorProblem(nested), { forbidden: 'too complex, exceeds cost limit' });
 });
+
+test('distinguishes equal devices of two drivers', () => {
+  for (const driver of [DRIVER, 'other.example.com', DRIVER])
+    assert.equal(selectors.matches(`device.driver == "${DRIVER}"`, driver, GPU), driver === DRIVER);
+});

@@ -68,15 +68,17 @@ const EXPRESSIONS_MAX = 1_000;
 /** Compiles each expression once. */
 export class DeviceSelectors {
   readonly #programs = new Map<string, Program | Error>();
-  readonly #values = new WeakMap<object, CelValue>();
+  /** Informers share equal parts of objects, so one device object can belong to several drivers. */
+  readonly #values = new WeakMap<object, { readonly driver: string; readonly value: CelValue }>();
 
   /** Whether the expression selects the device. Throws if it cannot be evaluated, for example because the device lacks an attribute. */
   matches(expression: string, driver: string, device: SelectableDevice): boolean {
     const program = this.#compile(expression);
     if (program instanceof Error) throw program;
-    let value = this.#values.get(device);
-    if (value === undefined) this.#values.set(device, (value = valueOf(driver, device)));
-    const result = program.evaluate({ device: value }).value;
+    let known = this.#values.get(device);
+    if (known?.driver !== driver)
+      this.#values.set(device, (known = { driver, value: valueOf(driver, device) }));
+    const result = program.evaluate({ device: known.value }).value;
     if (typeof result !== 'boolean')
       throw new EvaluationError('the expression has a result that is not a boolean');
     return result;
