@@ -66,17 +66,20 @@ export class ClaimedVolumes {
           isReadOnly,
           mountOptions,
         })
-      : await setUpHostPath(placeOf(bound.volume, isBlock), this.#options.guard);
+      : await this.#pathOf(bound.volume);
     // A hostPath keeps its owners; a local volume takes the pod's group.
     if (groupId !== undefined && local !== undefined && !isReadOnly && !isBlock)
       await takeOwnership(path, groupId, fsGroupChangePolicy);
     return asDevice(path);
   }
-}
 
-function placeOf({ spec }: PersistentVolume, isBlock: boolean): { path: string; type: string } {
-  if (spec.local !== undefined) return { path: spec.local.path, type: isBlock ? '' : 'Directory' };
-  return { path: spec.hostPath?.path ?? '', type: spec.hostPath?.type ?? '' };
+  /** Unlike a hostPath, the path of a local volume is never created. */
+  #pathOf({ spec: { local, hostPath, volumeMode } }: PersistentVolume): Promise<string> {
+    const { guard } = this.#options;
+    if (local === undefined) return setUpHostPath(hostPath ?? { path: '' }, guard);
+    if (volumeMode === 'Block') return guard.resolve(local.path);
+    return setUpHostPath({ path: local.path, type: 'Directory' }, guard);
+  }
 }
 
 /** Containers name a device in `volumeDevices` and a file system in `volumeMounts`. */

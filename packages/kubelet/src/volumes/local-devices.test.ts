@@ -24,7 +24,7 @@ test('an empty device gets a file system once, which all its pods see, and anoth
     await truncate(path, 16 * 1024 ** 2);
     await assert.rejects(devices.setUp('a', 'data', { ...source, isReadOnly: true }), /has no file system/);
     const [one, other] = await Promise.all([
-      devices.setUp('a', 'data', source),
+      devices.setUp('a', 'data', { ...source, fsType: '' }),
       devices.setUp('b', 'data', source),
     ]);
     await writeFile(join(one, 'file'), 'kept');

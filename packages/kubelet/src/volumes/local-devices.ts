@@ -41,7 +41,8 @@ export class LocalDevices {
 }
 
 async function mountDevice(folder: string, source: LocalDevice): Promise<void> {
-  const { path, fsType = DEFAULT_TYPE, isReadOnly, mountOptions } = source;
+  const { path, isReadOnly, mountOptions } = source;
+  const fsType = source.fsType || DEFAULT_TYPE;
   const isFile = (await stat(path)).isFile();
   const device = isFile ? await loopDevice(path) : path;
   try {
