@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -139,6 +139,19 @@ test('a log file begins anew when it is large, and only the newest old ones are 
   assert.equal(names.length, 3);
   assert.match(names[0] ?? '', /^audit-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log$/);
   assert.equal((await readFile(join(folder, 'audit.log'), 'utf8'))[0], '4');
+});
+
+test('does not rotate a log whose path is not a regular file', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-audit-'));
+  t.after(() => rm(folder, { recursive: true }));
+  await symlink('target', join(folder, 'link'));
+  const log = new LogFile(
+    { path: join(folder, 'link'), maxSize: 1, maxBackups: 2, maxAge: 0 },
+    new FakeClock(),
+  );
+  for (let i = 0; i < 3; i++) log.write('x'.repeat(700_000));
+  log.close();
+  assert.deepEqual((await readdir(folder)).toSorted(), ['link', 'target']);
 });
 
 test('a policy without rules or with an unknown level is refused', () => {

@@ -1,6 +1,7 @@
 import {
   closeSync,
   fstatSync,
+  lstatSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -43,7 +44,9 @@ export class LogFile {
   write(line: string): void {
     const bytes = Buffer.from(`${line}\n`);
     const { maxSize, path } = this.#options;
-    if (path !== '-' && maxSize > 0 && this.#bytes > 0 && this.#bytes + bytes.length > maxSize * 1024 * 1024)
+    const isFull = maxSize > 0 && this.#bytes > 0 && this.#bytes + bytes.length > maxSize * 1024 * 1024;
+    // Rotation renames the path, which must not happen to a device, a pipe or a link such as /dev/stdout.
+    if (isFull && path !== '-' && lstatSync(path, { throwIfNoEntry: false })?.isFile() === true)
       this.#rotate();
     for (let at = 0; at < bytes.length; ) at += writeSync(this.#descriptor, bytes, at);
     this.#bytes += bytes.length;
