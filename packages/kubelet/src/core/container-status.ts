@@ -46,7 +46,12 @@ export interface ContainerStatusInput {
 
 export function containerStatus(input: ContainerStatusInput): ContainerStatus {
   const run = input.runs[0];
-  return run === undefined ? statusWithoutRun(input) : statusOfRun(input, run);
+  if (run === undefined) return statusWithoutRun(input);
+  const status = statusOfRun(input, run);
+  // A runtime can still list a container as running if it exited on its own while it was being stopped.
+  return input.isFinished && run.state === 'running'
+    ? { ...status, state: endedState(status), ready: false, started: false }
+    : status;
 }
 
 function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): ContainerStatus {

@@ -224,6 +224,12 @@ test('a container of an ended pod that nobody saw end is ContainerStatusUnknown'
   );
 });
 
+test('a finished pod reports no running container, even if the runtime still lists one', () => {
+  const finished = status({ runtime: withRuns(run('a', 'running')), isFinished: true });
+  const container = finished.containerStatuses?.[0];
+  assert.deepEqual([container?.state?.terminated?.exitCode, container?.ready], [137, false]);
+});
+
 test('STATUS-2 a condition keeps its transition time until its status changes', () => {
   const first = status({ runtime: withRuns(run('a', 'running')) });
   const laterMs = NOW + 60_000;
