@@ -1,5 +1,6 @@
 import type { Pod, PodSpec, ResourceRequirements } from '../../../generated/types.ts';
 import { podRequests, quantityOf } from '../../../helpers/pod-resources.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { defaultHostPorts, defaultPodSpec } from '../../shared/pod-template/defaults.ts';
 import { hasBadAmounts } from '../../shared/resources.ts';
 
@@ -14,6 +15,15 @@ export function defaultPod(pod: Pod): void {
   if ((pod.spec.terminationGracePeriodSeconds ?? 0) < 0) pod.spec.terminationGracePeriodSeconds = 1;
   pod.spec.enableServiceLinks ??= true;
   if (pod.spec.hostNetwork === true) defaultHostPorts(pod.spec);
+}
+
+/** Older versions stored fewer pod-level requests. Adding them in an update would count as a forbidden change of the spec. */
+export function keepStoredPodLevelRequests({ spec }: Pod, old: Pod): void {
+  const { resources } = old.spec;
+  if (resources === undefined) return;
+  const defaulted = { ...old.spec, resources: { ...resources } };
+  defaultPodLevelRequests(defaulted);
+  if (semanticEqual(spec.resources, defaulted.resources)) spec.resources = resources;
 }
 
 function requestWhatIsLimited(resources: ResourceRequirements | undefined): void {

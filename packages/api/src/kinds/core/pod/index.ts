@@ -4,7 +4,7 @@ import type { KindRules } from '../../../kind-rules.ts';
 import { mirrorServiceAccount } from '../../shared/pod-template/defaults.ts';
 import { podWarnings } from '../../shared/pod-template/warnings.ts';
 import { hostnameWarnings, onCreate } from '../../shared/warnings.ts';
-import { defaultPod } from './defaults.ts';
+import { defaultPod, keepStoredPodLevelRequests } from './defaults.ts';
 import { podFields } from './fields.ts';
 import { podQuota } from './quota.ts';
 import { validatePodStatus } from './status.ts';
@@ -22,7 +22,10 @@ export const podRules: KindRules<Pod> = {
     mirrorServiceAccount(pod.spec);
     mergeLabelKeys(pod);
   },
-  prepareForUpdate: (pod) => mirrorServiceAccount(pod.spec),
+  prepareForUpdate: (pod, old) => {
+    mirrorServiceAccount(pod.spec);
+    keepStoredPodLevelRequests(pod, old);
+  },
   statusIgnores: ['ownerReferences'],
   subresources: { ephemeralcontainers: keepToEphemeralContainers, resize: keepToResources },
   validate: validatePod,

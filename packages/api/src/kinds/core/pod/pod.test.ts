@@ -1,7 +1,7 @@
 /** Tests each rule for pods and jobs with the smallest object that violates it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { applyDefaults, prepareForCreate } from '../../../steps/prepare.ts';
+import { applyDefaults, prepareForCreate, prepareForUpdate } from '../../../steps/prepare.ts';
 import { fieldErrorMessage } from '../../../field-errors.ts';
 import type { Pod } from '../../../generated/types.ts';
 import type { KubeObject } from '../../../meta.ts';
@@ -328,4 +328,15 @@ test('a resize may change the CPU and memory of any container, but not the list 
     resize({ containers: [a, b] }, { containers: [b, a] }),
     /^spec.containers\[0].name: Forbidden: containers may not be renamed or reordered on resize,spec.containers\[1]/,
   );
+});
+
+test('a pod that version 0.2.0 stored without pod-level requests can be updated', () => {
+  const containers = [{ ...container, resources: { requests: { cpu: '100m' } } }];
+  const stored = created(PODS, pod({ containers, resources: { limits: { cpu: '1' } } })) as Pod;
+  delete stored.spec.resources?.requests;
+  const update = structuredClone(stored);
+  update.metadata.labels = { changed: 'yes' };
+  applyDefaults(PODS, update);
+  prepareForUpdate(PODS, update, stored);
+  assert.deepEqual([...validatePod(update, stored)], []);
 });
