@@ -1,12 +1,12 @@
 import { ClusterRole, ClusterRoleBinding, ignoring, Role, RoleBinding } from '@kubelab/api';
-import { additionsToUpstream } from '@kubelab/apiserver/lab-roles';
+import { additionsToUpstream, uncovered } from '@kubelab/apiserver/lab-roles';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import { adminClient } from '../cluster/clients.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 
-/** Gives upstream's API server the roles and bindings that the lab's other members need. Those that exist are left as they are. */
+/** Gives upstream's API server the roles and bindings that the lab's other members need. Existing roles get the missing rules, and lose none. */
 export async function addLabRoles(lab: OpenLab): Promise<void> {
   // The server is ready once it has written its own roles and namespaces.
   await readApiText(lab, '/readyz').catch((error: Error) => {
@@ -19,7 +19,13 @@ export async function addLabRoles(lab: OpenLab): Promise<void> {
     const metadata = namespace === undefined ? { name } : { name, namespace };
     const [roles, bindings] =
       namespace === undefined ? [ClusterRole, ClusterRoleBinding] : [Role, RoleBinding];
-    if (rules !== undefined) await unlessThere(client.create<Role>(roles, { metadata, rules: [...rules] }));
+    if (rules !== undefined) {
+      await unlessThere(client.create<Role>(roles, { metadata, rules: [...rules] }));
+      const stored = await client.get<Role>(roles, metadata);
+      const missing = uncovered(stored.rules ?? [], rules);
+      if (missing.length > 0)
+        await client.update(roles, { ...stored, rules: [...(stored.rules ?? []), ...missing] });
+    }
     const roleRef = { apiGroup, kind: roles.kind, name: role };
     await unlessThere(client.create<RoleBinding>(bindings, { metadata, roleRef, subjects: [...subjects] }));
   }

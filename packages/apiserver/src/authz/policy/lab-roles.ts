@@ -3,6 +3,8 @@ import { bootstrapRoles, namespaceRoles } from './roles.ts';
 import { allow } from './rule.ts';
 import { group } from './subjects.ts';
 
+export { uncovered } from '../rules.ts';
+
 /** A binding, with the rules of a role of the same name or with the name of a role of upstream's. */
 export interface AddedBinding {
   readonly name: string;
