@@ -1,4 +1,4 @@
-import { isPodTerminal, MEMBERS_SCHEDULER, Pod } from '@kubelab/api';
+import { isMirrorPod, isPodTerminal, MEMBERS_SCHEDULER, Pod } from '@kubelab/api';
 import { errorMessage, type Timer } from '@kubelab/component-base';
 import type { IngressDeps } from './deps.ts';
 import type { IngressServer } from './server.ts';
@@ -8,7 +8,7 @@ const CHECK_MS = 1000;
 
 /**
  * Leaves the HTTP and HTTPS ports to pods in the node's network: a port that one of them declares, and both ports while there is no Ingress
- * or Gateway, because pods need not declare their ports.
+ * or Gateway, because pods need not declare their ports. Static pods, such as those of the control plane, get only declared ports.
  */
 export function sharePorts(deps: IngressDeps, server: IngressServer, nodeName: string): void {
   const { backends, clock, log, signal } = deps;
@@ -16,6 +16,7 @@ export function sharePorts(deps: IngressDeps, server: IngressServer, nodeName: s
   const fieldSelector = `spec.nodeName=${nodeName},spec.hostNetwork=true,spec.schedulerName!=${MEMBERS_SCHEDULER}`;
   const pods = informers.filtered(Pod, { fieldSelector });
   let timer: Timer | undefined;
+  let isBlocked = false;
   let updating = Promise.resolve();
 
   async function update(): Promise<void> {
@@ -26,12 +27,18 @@ export function sharePorts(deps: IngressDeps, server: IngressServer, nodeName: s
       .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])])
       .flatMap(({ ports = [] }) => ports.filter(({ protocol = 'TCP' }) => protocol === 'TCP'));
     const isForPods = (port: number) =>
-      (running.length > 0 && !backends.isNeeded) || declared.some((one) => one.containerPort === port);
+      (running.some((pod) => !isMirrorPod(pod)) && !backends.isNeeded) ||
+      declared.some((one) => one.containerPort === port);
     try {
       await server.leavePorts(isForPods);
+      isBlocked = false;
       if (running.length === 0) return;
     } catch (error) {
-      log.debug('port still in use', { err: errorMessage(error) });
+      if (!isBlocked)
+        log.warn('cannot serve Ingresses on a port that a hostNetwork pod uses', {
+          err: errorMessage(error),
+        });
+      isBlocked = true;
     }
     timer = clock.setTimer(CHECK_MS, changed);
   }
