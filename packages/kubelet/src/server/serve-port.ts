@@ -42,8 +42,7 @@ export async function servePort(
       ...context,
       metrics,
       requests,
-      // Logging is synchronous, so a kubelet whose log is blocked does not answer at all.
-      checks: { log: () => true, syncloop: () => pods.isRuntimeUp },
+      checks: { log: () => log.isDropping?.() !== true, syncloop: () => pods.isRuntimeUp },
       configuration: kubeletConfiguration(flags, facts.quantities.capacity),
       nodeLogs: logPlaces(flags),
       certFile: flags['tls-cert-file'] ?? issued,
