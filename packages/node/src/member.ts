@@ -53,8 +53,9 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     const keep = (child: ChildCommand) => {
       const { program, args } = child;
       const words = program === undefined ? kubelabCommand(args) : { command: program, args };
+      const argv0 = child.name === 'kubelet' ? child.name : undefined;
       // The processes share a group, so that a node dies as a whole.
-      manager.start(child.name, { ...words, env: child.env, sharesGroup: true });
+      manager.start(child.name, { ...words, argv0, env: child.env, sharesGroup: true });
     };
     if (!isHollow && flags['registry-forward'] !== undefined)
       onStop(await forwardRegistry(flags['registry-forward'], log));

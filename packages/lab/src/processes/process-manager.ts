@@ -4,6 +4,8 @@ import { type Clock, type Logger, type Timer } from '@kubelab/component-base';
 export interface ProcessSpec {
   readonly command: string;
   readonly args: readonly string[];
+  /** The name that `ps` and `pidof` show in place of the command. */
+  readonly argv0?: string | undefined;
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** Both outputs are appended to this file. Without one they are inherited. */
   readonly logFile?: string | undefined;

@@ -14,6 +14,7 @@ export function spawnProcess(
 ): RunningProcess & { send(message: object): void } {
   const log = spec.logFile === undefined ? 'inherit' : openLog(spec.logFile);
   const child = spawnChild(spec.command, spec.args, {
+    argv0: spec.argv0,
     detached: spec.sharesGroup !== true,
     stdio: ['ignore', log, log, ...(onMessage === undefined ? [] : ['ipc' as const])],
     env: { ...process.env, ...spec.env },
