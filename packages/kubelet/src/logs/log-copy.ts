@@ -79,7 +79,8 @@ export class LogCopy {
   }
 }
 
-const SPACE = 0x20;
+const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d) /;
+const TIME_CHARS_MAX = 40;
 const NEWLINE = 0x0a;
 
 /** Converts the engine's lines (`<time> <text>`) to CRI's format, without those that were already copied. Pure. */
@@ -87,15 +88,17 @@ export function criLines(lines: Buffer, stream: string, after?: string): Buffer 
   const parts: Buffer[] = [];
   for (let start = 0; start < lines.length; ) {
     const end = lines.indexOf(NEWLINE, start);
-    let from = start;
-    while (from < end) {
-      const space = lines.indexOf(SPACE, from);
-      const time = lines.toString('latin1', from, space);
-      // A long line consists of several pieces, each with its own time.
-      const isPartial = end - (space + 1) > PIECE_BYTES;
-      const to = isPartial ? space + 1 + PIECE_BYTES : end;
+    let time = '';
+    for (let from = start; from < end; ) {
+      // A long line consists of several pieces. Docker gives each piece a time, and CRI only the first.
+      const stamp =
+        TIME.exec(lines.toString('latin1', from, Math.min(end, from + TIME_CHARS_MAX)))?.[0] ?? '';
+      time = stamp.trimEnd() || time;
+      const text = from + stamp.length;
+      const isPartial = end - text > PIECE_BYTES;
+      const to = isPartial ? text + PIECE_BYTES : end;
       if (after === undefined || time > after) {
-        parts.push(Buffer.from(`${time} ${stream} ${isPartial ? 'P' : 'F'} `), lines.subarray(space + 1, to));
+        parts.push(Buffer.from(`${time} ${stream} ${isPartial ? 'P' : 'F'} `), lines.subarray(text, to));
         parts.push(Buffer.from('\n'));
       }
       from = to;

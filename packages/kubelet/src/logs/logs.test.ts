@@ -48,14 +48,24 @@ function pod(name: string, path?: string): PodObject {
   };
 }
 
+const time = (second: number) => `2026-01-01T00:00:0${second}.123456789Z`;
+
 test('the engine’s lines become CRI’s, long ones in pieces, each once', () => {
   const long = 'x'.repeat(16 * 1024);
-  const lines = Buffer.from(`T1 one\nT2 ${long}T3 rest\nT4 \n`);
+  const lines = Buffer.from(`${time(1)} one\n${time(2)} ${long}${time(3)} rest\n${time(4)} \n`);
   assert.equal(
     criLines(lines, 'stdout').toString(),
-    `T1 stdout F one\nT2 stdout P ${long}\nT3 stdout F rest\nT4 stdout F \n`,
+    `${time(1)} stdout F one\n${time(2)} stdout P ${long}\n${time(3)} stdout F rest\n${time(4)} stdout F \n`,
   );
-  assert.equal(criLines(lines, 'stderr', 'T3').toString(), 'T4 stderr F \n');
+  assert.equal(criLines(lines, 'stderr', time(3)).toString(), `${time(4)} stderr F \n`);
+});
+
+test('splits a long line that has only one time, as a CRI runtime reports it', () => {
+  const piece = 'x'.repeat(16 * 1024);
+  assert.equal(
+    criLines(Buffer.from(`${time(1)} ${piece}${piece}a b\n`), 'stdout').toString(),
+    `${time(1)} stdout P ${piece}\n${time(1)} stdout P ${piece}\n${time(1)} stdout F a b\n`,
+  );
 });
 
 test('who mounts the logs: the folder itself, above it and below it', () => {
