@@ -5,7 +5,6 @@ import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import { containerLogPath, podLogFolder } from '../core/names.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
-import { diskUsage } from '../volumes/disk-usage.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
 
@@ -21,6 +20,8 @@ interface Store extends RemovedLogsOptions {
   readonly folder: string;
   /** Total size of all files. */
   readonly bytesMax: number;
+  /** The size of each pod's folder, oldest first. */
+  readonly sizes: Map<string, number>;
 }
 
 /** `/var/log`, and `/var/log/removed-pods`, which has the same structure as `/var/log/pods`. */
@@ -41,6 +42,7 @@ export interface RemovedPod {
 const POD_FILE = 'pod.json';
 /** The log of a single run may use at most this fraction of the space. Its last lines are kept. */
 const RUN_SHARE = 4;
+const BLOCK_BYTES = 512;
 
 /**
  * A runtime that keeps the log of every removed container, so that it can be read after its pod was deleted. If there is not enough space,
@@ -50,7 +52,7 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
   const { flags, runtime, log } = options;
   const bytesMax = bytesOf(flags['removed-pod-logs-max']);
   if (runtime.isHollow || bytesMax === 0) return runtime;
-  const store = { ...options, bytesMax, folder: logPlaces(flags).removedPods };
+  const store: Store = { ...options, bytesMax, folder: logPlaces(flags).removedPods, sizes: new Map() };
   /** One at a time, so that the size does not change while it is measured. */
   let clearing = Promise.resolve();
   return {
@@ -60,8 +62,9 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
         const record = await runtime.containerStatus(id);
         if (record.startedAtMs !== undefined && record.state === 'exited') {
           await keep(store, record);
-          clearing = clearing.then(() => makeRoom(store));
-          await clearing;
+          const turn = clearing.then(() => makeRoom(store, podLogFolder(record.pod)));
+          clearing = turn.catch(() => undefined);
+          await turn;
         }
       } catch (error) {
         // The container is removed even if its log could not be kept.
@@ -88,21 +91,32 @@ async function keep(options: Store, record: ContainerRecord): Promise<void> {
   await new LogCopy({ runtime, record, path, fileBytesMax: bytesMax / RUN_SHARE, filesMax: 1, clock }).run();
 }
 
-async function makeRoom({ folder, bytesMax }: Store): Promise<void> {
-  const names = await readdir(folder).catch(() => []);
-  const found = await Promise.all(
-    names.map(async (name) => {
-      const path = join(folder, name);
-      const [{ mtimeMs }, bytes] = await Promise.all([stat(path), diskUsage(path)]);
-      return { path, mtimeMs, bytes };
-    }),
-  );
-  let total = found.reduce((sum, { bytes }) => sum + bytes, 0);
-  for (const { path, bytes } of found.toSorted((a, b) => a.mtimeMs - b.mtimeMs)) {
+/** Measures only the pod whose logs have changed, so that a removal does not get slower with the number of kept pods. */
+async function makeRoom({ folder, bytesMax, sizes }: Store, changed: string): Promise<void> {
+  if (sizes.size === 0) {
+    const names = await readdir(folder);
+    const times = await Promise.all(
+      names.map(async (name) => [name, (await stat(join(folder, name))).mtimeMs] as const),
+    );
+    for (const [name] of times.toSorted(([, a], [, b]) => a - b))
+      sizes.set(name, await sizeOf(join(folder, name)));
+  }
+  sizes.delete(changed);
+  sizes.set(changed, await sizeOf(join(folder, changed)));
+  let total = sizes.values().reduce((sum, bytes) => sum + bytes, 0);
+  for (const [name, bytes] of sizes) {
     if (total <= bytesMax) return;
-    await rm(path, { recursive: true, force: true });
+    await rm(join(folder, name), { recursive: true, force: true });
+    sizes.delete(name);
     total -= bytes;
   }
+}
+
+/** The size on disk of a small folder. Unlike `du`, this starts no process. */
+async function sizeOf(folder: string): Promise<number> {
+  const paths = ['.', ...(await readdir(folder, { recursive: true }).catch(() => []))];
+  const stats = await Promise.all(paths.map((path) => stat(join(folder, path)).catch(() => undefined)));
+  return stats.reduce((sum, info) => sum + (info?.blocks ?? 0) * BLOCK_BYTES, 0);
 }
 
 /** All kept logs: the pods, with their files relative to the folder. */

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { realClock, silentLogger } from '@kubelab/component-base';
+import type { Runtime } from '../runtime/types.ts';
+import { keepingLogs, type RemovedLogsOptions } from './removed-logs.ts';
+
+test('deletes the logs of the oldest pods when space runs out, also those from before a restart', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'removed-logs-'));
+  t.after(() => rm(folder, { recursive: true }));
+  // Without programs on the PATH, because starting one for each kept pod made deletions slower and slower.
+  t.mock.property(process, 'env', { ...process.env, PATH: '' });
+  const containerStatus = (id: string) => {
+    const pod = { namespace: 'ns', name: id, uid: id };
+    return Promise.resolve({ id, pod, name: 'main', attempt: 0, state: 'exited', startedAtMs: 1 });
+  };
+  const logs: Runtime['logs'] = (_id, _options, { stdout }) =>
+    new Promise(
+      (resolve) => void stdout.write(`2026-01-01T00:00:00Z ${'x'.repeat(220_000)}\n`, () => resolve()),
+    );
+  const start = () =>
+    keepingLogs({
+      flags: { 'pod-logs-dir': join(folder, 'pods'), 'removed-pod-logs-max': '1Mi' },
+      runtime: { containerStatus, logs, removeContainer: () => Promise.resolve() },
+      clock: realClock,
+      log: silentLogger,
+      workers: { pods: () => [] },
+    } as unknown as RemovedLogsOptions);
+  const keptAfter = async (runtime: Runtime, ids: string) => {
+    for (const id of ids) await runtime.removeContainer(id);
+    return (await readdir(join(folder, 'removed-pods'))).map((name) => name.at(-1)).join('');
+  };
+  assert.equal(await keptAfter(start(), 'abcde'), 'bcde');
+  assert.equal(await keptAfter(start(), 'wxyz'), 'wxyz');
+});
