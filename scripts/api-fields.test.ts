@@ -83,7 +83,7 @@ function wordsOf(place: string): ReadonlySet<string> {
 test('each field is a gap, or is listed with the component that acts on it', () => {
   const missing = settable.filter(({ type, name, id, isSpec }) => {
     if (isSpec || places.has(id)) return false;
-    // If a gap covers one of two values, the other one is the default and asks for nothing.
+    // If a gap covers one of two values, the other one is the default and needs no implementation.
     const hasTwoValues =
       definitionOf(type).fields.get(name)?.type === 'boolean' || valuesOf(type, name).length === 2;
     return !gapsOf(type, name).some((gap) => isTotal(gap) || hasTwoValues);
@@ -146,7 +146,7 @@ test('a gap is removed once a component that could implement it reads the field'
   const components = COMPONENTS.map(wordsOf);
   const fieldCount = (name: string) => settable.filter((field) => field.name === name).length;
   const stale = GAPS.filter((gap) => isTotal(gap) && gap.event === undefined).flatMap(({ types, fields }) =>
-    // Only long names that no other type has are evidence.
+    // To avoid false matches, only check multi-word names that no other type uses.
     fields.filter(
       (name) =>
         /[A-Z]/.test(name) && fieldCount(name) === types.length && components.some((code) => code.has(name)),

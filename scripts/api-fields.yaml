@@ -1,7 +1,7 @@
 # The fields of the built-in kinds that are not gaps (packages/apiserver/src/unimplemented/gaps.ts). api-fields.test.ts checks this list.
 #
 # Each key is the package, or the folder in its src/, that acts on the fields as Kubernetes does. Validating, defaulting or printing a
-# field does not count, unless that is its whole purpose. Two keys are not places, and they include everything below their fields:
+# field does not count, unless that is its whole purpose. Two keys are special, and also cover all nested fields:
 #   stored-for-others  Kubernetes only stores the field, for clients or add-ons such as CSI sidecars
 #   unused-upstream    Kubernetes 1.36 ignores or rejects the field too
 

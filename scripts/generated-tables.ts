@@ -12,7 +12,7 @@ type Rows = readonly (readonly string[])[];
 
 const codes = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-/** The names of fields, separated by spaces, by component or class and then by type. */
+/** Space-separated field names, keyed by component or class and then by type. */
 export function listedFields(): Record<string, Record<string, string>> {
   return parse(read('scripts/api-fields.yaml')) as Record<string, Record<string, string>>;
 }

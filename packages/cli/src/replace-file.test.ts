@@ -36,7 +36,7 @@ suite('writing to a path that the user has chosen', () => {
   // Only root on Linux can create a null device or a bind mount.
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return;
 
-  test('a kubeconfig that is a null device stays one', async (t) => {
+  test('a kubeconfig that is a null device is not replaced', async (t) => {
     const isUsable = spawnSync('sh', ['-c', 'mknod "$0" c 1 3 && : > "$0"', path]).status === 0;
     if (!isUsable) return t.diagnostic('devices are not permitted in the temporary folder');
     await changeKubeconfig(path, () => 'key');

@@ -30,7 +30,7 @@ export function yamlDocuments(text: string, file: string): Document.Parsed[] {
   throw new UsageError(`${file}: ${error.message} at line ${line}, column ${col}`);
 }
 
-/** The values of the documents that are not empty. No key may be doubled. */
+/** The values of the documents that are not empty. Duplicate keys are an error. */
 export function yamlValues(text: string, file: string): unknown[] {
   return yamlDocuments(text, file)
     .map((document) => {

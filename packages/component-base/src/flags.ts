@@ -17,7 +17,7 @@ export interface FlagSpec {
   readonly isHidden?: boolean;
   /** Why the value, or the words of a list, are refused; undefined when they are well. */
   check?(words: readonly string[]): string | undefined;
-  /** Warnings about the accepted words of a list, which a member logs when it starts. */
+  /** Warnings about list items that passed `check`. The component logs them when it starts. */
   warnings?(words: readonly string[]): readonly string[];
 }
 

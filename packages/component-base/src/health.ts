@@ -21,7 +21,7 @@ export class HealthMetrics {
   }
 }
 
-/** `/readyz/ping` runs one check, `?verbose` lists all of them, and `?exclude=` leaves some out, with upstream's texts. */
+/** `/readyz/ping` runs one check, `?verbose` lists all of them, and `?exclude=` leaves some out, with upstream's output. */
 export function runHealthChecks(
   checks: Readonly<Record<string, () => boolean>>,
   url: URL,

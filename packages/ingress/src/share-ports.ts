@@ -3,12 +3,12 @@ import { errorMessage, type Timer } from '@kubelab/component-base';
 import type { IngressDeps } from './deps.ts';
 import type { IngressServer } from './server.ts';
 
-/** While the node has such pods, new routes and ports that have become free are noticed at this interval. */
+/** How often to check for new routes and freed ports while the node has `hostNetwork` pods. */
 const CHECK_MS = 1000;
 
 /**
- * Leaves the HTTP and HTTPS ports to pods in the node's network: a port that one of them declares, and both ports while there is no Ingress
- * or Gateway, because pods need not declare their ports. Static pods, such as those of the control plane, get only declared ports.
+ * Releases the HTTP or HTTPS port if a `hostNetwork` pod declares it. Pods need not declare their ports, so both ports are released while
+ * there is no Ingress or Gateway. Static pods, such as those of the control plane, get only declared ports.
  */
 export function sharePorts(deps: IngressDeps, server: IngressServer, nodeName: string): void {
   const { backends, clock, log, signal } = deps;

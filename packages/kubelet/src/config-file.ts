@@ -73,7 +73,7 @@ export function kubeletConfiguration(
   };
 }
 
-/** Durations are texts there, and most lists are maps. */
+/** In a KubeletConfiguration, durations are strings and most lists are maps. */
 function shown(field: string, type: string, value: FlagValue | undefined): unknown {
   if (type === 'duration') return goDuration(Number(value));
   if (typeof value !== 'object' || field === 'clusterDNS' || field === 'allowedUnsafeSysctls') return value;

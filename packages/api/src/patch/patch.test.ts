@@ -343,7 +343,7 @@ describe('applyPatch', () => {
   };
   const patch = (text: string, type: string) => parsePatch(new TextEncoder().encode(text), type);
 
-  test('an apply that starts like JSON may be any YAML', () => {
+  test('an apply body is parsed as YAML even if it starts like JSON', () => {
     const applied = (text: string) => patch(text, 'application/apply-patch+yaml').value;
     assert.deepEqual(applied('{\n\t\t"a": [{\n\t\t\t"b":  "c",\n\t\t}]\n\t}'), { a: [{ b: 'c' }] });
     assert.deepEqual(applied('\n\t{\n\t\t"a": 1,\n\t}'), { a: 1 });

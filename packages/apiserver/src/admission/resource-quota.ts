@@ -40,10 +40,10 @@ export function resourceQuotaAdmission(deps: {
 }): AdmissionPlugin {
   const { lookup, clock, upToDate, flags } = deps;
   const turns = new Turns();
-  /** Limits for which a write has waited in vain, so that only one write is delayed while the controller is down. */
+  /** Limits for which the wait has already timed out, so that only one write is delayed while the controller is down. */
   const overdue = new Set<string>();
 
-  /** Only the limits in the status are enforced, so an object that directly follows its quota would otherwise escape it. */
+  /** Only the limits in the status are enforced, so without this wait an object created right after its quota would bypass it. */
   async function waitForStatus({ namespace, resource }: Attributes): Promise<void> {
     const deadline = clock.monotonic() + STATUS_WAIT_MS;
     for (;;) {
@@ -116,7 +116,7 @@ function addUsage(entry: CacheEntry, attributes: Attributes, object: KubeObject,
   const exceeded = Object.keys(asked).filter(
     (counted) => compareQuantities(next[counted] ?? '0', hard[counted] ?? '0') > 0,
   );
-  // A status reports what has already happened, so it is counted but not rejected.
+  // A status update reports what has already happened, so it is charged but never rejected.
   if (exceeded.length > 0 && attributes.subresource !== 'status') {
     const only = (list: Readonly<Record<string, string | number>>) =>
       resourceListText(maskList(list, exceeded));

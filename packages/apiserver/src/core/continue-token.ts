@@ -12,7 +12,7 @@ export interface ContinueToken {
   readonly sinceMs?: number | undefined;
 }
 
-/** The lifetime that Kubernetes guarantees by default. It does not grow with the history that etcd keeps for recordings. */
+/** The lifetime that Kubernetes guarantees by default. It applies even if etcd keeps more history for recordings. */
 export const CONTINUE_TTL_MS = 300_000;
 
 const KEY_LENGTH_MAX = 1024;

@@ -127,7 +127,7 @@ function splitPath(path: string): string[] {
 
 const LONG_RUNNING = new Set(['exec', 'attach', 'portforward', 'log', 'proxy']);
 
-/** These requests may last very long, so they use no seats and ignore `?timeout=`. */
+/** Long-running requests use no flow control seats and ignore `?timeout=`. */
 export function isLongRunning({ verb, subresource }: RequestInfo): boolean {
   return verb === 'watch' || LONG_RUNNING.has(subresource);
 }

@@ -42,7 +42,7 @@ export class Level {
   nominal = 0;
   /** The share of seats that other levels may borrow. */
   readonly lendableShare: number;
-  /** The most seats that it may borrow, relative to its own. Undefined if there is no limit. */
+  /** The borrowing limit, as a fraction of the level's own seats. Undefined if there is no limit. */
   readonly #borrowingShare: number | undefined;
   readonly shares: number;
   readonly isExempt: boolean;

@@ -4,7 +4,7 @@ import type { HealthCheck } from './health.ts';
 
 const ETCD_TIMEOUT_MS = 2000;
 
-/** The steps of the server's startup, each with upstream's post-start hooks whose work it does. A hook passes once its step is done. */
+/** Maps each startup step to the upstream post-start hooks that it replaces. A hook's check passes once its step is done. */
 const HOOKS = {
   /** One cache replaces all informers, and admission reads from it. Loading it also serves the existing custom resources. */
   cache: [
@@ -64,7 +64,7 @@ export function healthChecks(
   ];
 }
 
-/** A linearizable read, which fails without a quorum. Concurrent checks share one, because they need no credentials. */
+/** A linearizable read, which fails without a quorum. Concurrent checks share one read, because anonymous clients can run them. */
 function etcdProbe({ objects, clock }: Context<unknown> & Storage): () => Promise<boolean> {
   let running: Promise<boolean> | undefined;
   return () =>

@@ -79,7 +79,10 @@ export async function storeNew(
   // #endregion
 }
 
-/** Version 0 means none, and kubeadm sends it. Upstream's store rejects others, so there is no reason, and a dry run passes. */
+/**
+ * A resourceVersion of 0, which kubeadm sends, counts as unset. Upstream rejects other values in its storage layer, so the Status has no
+ * `reason` and a dry run succeeds.
+ */
 function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }, dryRun: boolean): void {
   if (!dryRun && Number(metadata.resourceVersion) > 0) {
     const message = 'resourceVersion should not be set on objects to be created';

@@ -123,7 +123,7 @@ async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Ou
     objects.cache.revision >= revision &&
     objects.of(call.resource).isUnchangedSince(revision);
   try {
-    // Only the store knows whether the revision is compacted. The resource may change while it is being asked.
+    // Only the store knows whether the revision is compacted. The resource may change during that request.
     if (isCached()) await objects.rangeAt(call.resource, { from: start, to: `${start}\0`, revision });
     if (isCached()) return await pageNow(call, objects, at);
     // One entry more than requested shows where the next page starts. With a selector, everything has to be read.

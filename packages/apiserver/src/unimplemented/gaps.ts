@@ -22,13 +22,13 @@ export interface Gap {
 }
 
 export interface Condition {
-  /** Continues "kubelab does not implement this field". */
+  /** The text that follows "kubelab does not implement this field". */
   readonly text: string;
   /** `parent` is the object that has the field. */
   matches(value: unknown, parent: Readonly<Record<string, unknown>>): boolean;
 }
 
-/** The uses that a gap is limited to, with a leading space, or nothing. */
+/** The condition under which a gap applies, with a leading space. Empty if it always applies. */
 export function conditionText({ when, needsGate }: Gap): string {
   if (needsGate !== undefined) return ` without the ${needsGate} feature gate`;
   return when === undefined ? '' : ` ${when.text}`;

@@ -19,9 +19,9 @@ const BUILT_IN = new Set(everyResource.map(({ schema }) => schema));
 
 export class GapWarnings {
   readonly #gaps: readonly Gap[];
-  /** By the name of a definition. */
+  /** Keyed by definition name. */
   readonly #plans = new Map<string, Plan>();
-  /** The plan of the stored version, by the definition of each version of a kind. */
+  /** Maps the definition of each version of a kind to the plan for its stored version. */
   readonly #kinds = new Map<string, Plan>();
 
   constructor(features: FeatureGates) {
@@ -82,7 +82,7 @@ function collect(plan: Plan, object: object, prefix: string, found: Map<string, 
   }
 }
 
-/** Charts often write `windowsOptions: {}` or `mountOptions: []`, which ask for nothing. */
+/** Charts often write `windowsOptions: {}` or `mountOptions: []`, which have no effect. */
 function isEmpty(value: unknown): boolean {
   return value === '' || (typeof value === 'object' && Object.keys(value as object).length === 0);
 }

@@ -108,7 +108,7 @@ async function lock(path: string): Promise<() => Promise<void>> {
   throw new Error(`${path} is locked: remove ${file} if no kubectl is writing it`);
 }
 
-/** The file keeps its owner, who is not root under sudo. Other users get no access, because it holds keys. */
+/** Preserves the file's owner, even under sudo. Other users get no access, because the file contains keys. */
 async function copyOwner(path: string, unfinished: string): Promise<void> {
   const { uid, gid, mode } = await stat(path);
   if (process.getuid?.() === 0) await chown(unfinished, uid, gid);

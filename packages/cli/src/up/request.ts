@@ -91,7 +91,7 @@ export async function configOfText(text: string, path: string): Promise<LabConfi
   };
 }
 
-/** Other spellings that only a shell or Windows understands are rejected, because a missing folder would be created under that name. */
+/** Expands `~`. Rejects other shell or Windows path syntax, because kubelab would create a folder with that literal name. */
 function expandHome(file: string, source: string): string {
   if (/^~(\/|$)/.test(file)) return join(homedir(), file.slice(1));
   if (!/^([~$]|%\w+%|[a-z]:\\)/i.test(file)) return file;

@@ -6,7 +6,7 @@ import { adminClient } from '../cluster/clients.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 
-/** Gives upstream's API server the roles and bindings that the lab's other members need. Existing roles get the missing rules, and lose none. */
+/** Gives upstream's API server the roles and bindings that the lab's other members need. Rules are only added to existing roles. */
 export async function addLabRoles(lab: OpenLab): Promise<void> {
   // The server is ready once it has written its own roles and namespaces.
   await readApiText(lab, '/readyz').catch((error: Error) => {

@@ -64,7 +64,7 @@ function readSetting(setting: string): readonly [name: string, isOn: boolean] {
   return [name, isOn];
 }
 
-/** A warning for each setting that kubelab cannot follow, or that enables an incomplete feature. */
+/** A warning for each setting that has no effect in kubelab, or that enables an incomplete feature. */
 function gateWarnings(settings: readonly string[]): string[] {
   const gates = new FeatureGates(settings);
   const isIgnored = (name: string, { isDefault, switches }: FeatureSpec) =>

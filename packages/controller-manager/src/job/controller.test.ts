@@ -285,7 +285,7 @@ async function suspend(harness: Harness, isSuspended: boolean): Promise<void> {
   await harness.quiet();
 }
 
-test('pods that are deleted after the Job has succeeded change no index, however they end', async (t) => {
+test('pods deleted after the Job has succeeded affect no index, whatever their final phase', async (t) => {
   const successPolicy = { rules: [{ succeededIndexes: '0' }] };
   const harness = await startWithSlowPods({ parallelism: 3, successPolicy });
   t.after(harness.stop);
@@ -311,7 +311,7 @@ test('after the Job has failed, neither its deleted pods nor a suspension change
   assert.ok(status(harness)?.startTime);
 });
 
-test('pods that are deleted for a suspension are no failures of their indexes', async (t) => {
+test('pods deleted because the Job is suspended do not count as index failures', async (t) => {
   const harness = await startWithSlowPods({});
   t.after(harness.stop);
   await suspend(harness, true);

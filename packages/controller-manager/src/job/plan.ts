@@ -71,7 +71,8 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const active = pods.filter(isPodActive);
   const going = pods.filter((pod) => isTerminating(pod) && !isPodTerminal(pod));
   const decided = decidedCondition(job);
-  // A pod without the finalizer is already counted, or the Job gave it up. Pods that are deleted because of the result fail no index.
+  // A pod without the finalizer is already counted or no longer tracked.
+  // Pods that are deleted once the Job's result is decided do not count as index failures.
   const tracked = pods.filter(isTracked);
   const failures = decided === undefined ? tracked.filter((pod) => hasFailed(job, pod)) : [];
   const indexes = isIndexed(job) ? completedIndexes(job, tracked) : undefined;

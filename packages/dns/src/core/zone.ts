@@ -215,7 +215,7 @@ function endpointsOf({ view, service }: ServiceContext): NamedEndpoint[] {
       addressType === 'IPv4' || addressType === 'IPv6'
         ? (endpoints ?? []).filter((endpoint) => all || isEndpointReady(endpoint))
         : [];
-    // An endpoint is also known if the Service has no ports, which the API sends as null.
+    // Endpoints are included even if the Service has no ports. The API then sends `ports` as null.
     const known = !ports?.length ? [{ name: '', port: 0, protocol: 'TCP' }] : ports;
     return ready.flatMap(({ addresses, hostname }) =>
       known.map((port) => ({

@@ -54,7 +54,7 @@ test('PROXY-5 flows from before the Service or before a restart are checked', ()
   assert(isStale([], [port([a])], service, b));
 });
 
-test('other traffic and other spellings of an address are left alone', () => {
+test('other traffic and other notations of an address are left alone', () => {
   const other = { address: '192.0.2.53', port: 53 };
   assert(!isStale([], [port([a])], other, other));
   const six = port([{ address: 'fd00:0::2', port: 80 }], { addresses: ['fd01::7'] });

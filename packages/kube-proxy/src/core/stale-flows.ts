@@ -9,7 +9,7 @@ export interface UdpFlow {
   readonly endpoint: Target;
 }
 
-/** The endpoints that flows may have, by `address:port` of a Service, or by the number of a node port. */
+/** The valid endpoints for flows, keyed by a Service's `address:port` or by node port number. */
 export type UdpEndpoints = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** The endpoints of the UDP ports that were added, changed or removed. Unchanged ports are the same objects in both lists. */
@@ -48,7 +48,7 @@ function destinationsOf({ addresses, externalAddresses, port, nodePort }: Servic
   return nodePort === undefined ? keys : [...keys, String(nodePort)];
 }
 
-/** An IPv6 address has many spellings. */
+/** An IPv6 address can be written in several ways. */
 function keyOf({ address, port }: Target): string {
   const ip = address.includes(':') ? parseIp(address) : undefined;
   return hostPort(ip === undefined ? address : formatIp(ip), port);

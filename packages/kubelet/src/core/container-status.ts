@@ -34,7 +34,7 @@ export interface ContainerStatusInput {
   readonly isInitialized: boolean;
   /** True if the pod has ended. Containers that no longer exist then keep their last status. */
   readonly isFinished: boolean;
-  /** True if a rule restarts all containers, for which their runs are removed. */
+  /** True while the containers' runs are being removed for a `RestartAllContainers` rule. */
   readonly restartsAll?: boolean;
   /** The resources that are in effect for running containers, which lag behind those in `pod` during a resize. */
   readonly applied?: Allocation | undefined;

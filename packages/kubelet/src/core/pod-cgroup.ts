@@ -37,7 +37,7 @@ export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSetting
   };
 }
 
-/** The settings that have room for the containers both before and after a resize. */
+/** Settings whose limits are high enough for the containers both before and after a resize. */
 export function widest(before: CgroupSettings, after: CgroupSettings): CgroupSettings {
   const larger = (a: number | undefined, b: number | undefined) =>
     a === undefined || b === undefined ? undefined : Math.max(a, b);

@@ -10,7 +10,7 @@ export interface ConditionsInput {
   readonly initContainerStatuses: readonly ContainerStatus[];
   readonly containerStatuses: readonly ContainerStatus[];
   readonly isInitialized: boolean;
-  /** True while a rule that restarts all containers removes them. */
+  /** True while the containers are being removed for a `RestartAllContainers` rule. */
   readonly isRestarting: boolean;
   readonly hasSandbox: boolean;
   readonly previous: readonly DeepReadonly<PodCondition>[];

@@ -49,7 +49,7 @@ export interface PodStatusInput {
   readonly resizing?: { readonly error?: string } | undefined;
   /** The resources of the pod as a whole that are in effect, if it names any. */
   readonly appliedResources?: Resources;
-  /** The same for each running container. */
+  /** The resources that are in effect for each running container. */
   readonly applied?: Allocation | undefined;
 }
 

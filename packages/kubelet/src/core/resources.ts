@@ -44,7 +44,7 @@ export function containerResources(
   };
 }
 
-/** The container's own limit, or else that of the pod as a whole; 0 for none. */
+/** The container's own limit, or else the pod-level limit; 0 for none. */
 export function limitOf(pod: PodObject, container: ContainerSpec, name: string): number {
   const amount = ({ resources }: Pick<ContainerSpec, 'resources'>) =>
     amountOf(name, resources?.limits?.[name] ?? 0);
@@ -66,7 +66,7 @@ function oomScore(pod: PodObject, container: ContainerSpec, node: NodeSize): num
   if (qos === 'BestEffort') return OOM_BEST_EFFORT;
   const requestOf = ({ resources }: ContainerSpec) =>
     bytesOf(resources?.requests?.['memory'] ?? resources?.limits?.['memory'] ?? 0);
-  // What the pod as a whole requests beyond its containers is divided equally among them.
+  // The part of the pod-level request that exceeds the containers' requests is divided equally among them.
   const { containers, initContainers = [], resources } = pod.spec;
   const ofContainers = podRequests({ spec: { containers, initContainers } })['memory'] ?? 0;
   const rest = Math.max(0, bytesOf(resources?.requests?.['memory'] ?? 0) - ofContainers);

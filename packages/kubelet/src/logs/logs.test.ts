@@ -60,7 +60,7 @@ test('the engine’s lines become CRI’s, long ones in pieces, each once', () =
   assert.equal(criLines(lines, 'stderr', time(3)).toString(), `${time(4)} stderr F \n`);
 });
 
-test('splits a long line that has only one time, as a CRI runtime reports it', () => {
+test('splits a long line that has only one timestamp, as a CRI runtime reports it', () => {
   const piece = 'x'.repeat(16 * 1024);
   assert.equal(
     criLines(Buffer.from(`${time(1)} ${piece}${piece}a b\n`), 'stdout').toString(),

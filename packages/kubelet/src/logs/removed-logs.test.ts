@@ -10,7 +10,7 @@ import { keepingLogs, type RemovedLogsOptions } from './removed-logs.ts';
 test('deletes the logs of the oldest pods when space runs out, also those from before a restart', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'removed-logs-'));
   t.after(() => rm(folder, { recursive: true }));
-  // Without programs on the PATH, because starting one for each kept pod made deletions slower and slower.
+  // An empty PATH ensures that no program is run. Running one for each kept pod made deletions progressively slower.
   t.mock.property(process, 'env', { ...process.env, PATH: '' });
   const containerStatus = (id: string) => {
     const pod = { namespace: 'ns', name: id, uid: id };

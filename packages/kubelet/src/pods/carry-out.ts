@@ -22,7 +22,7 @@ export const GRACE_SECONDS_DEFAULT = 30;
 /** The waker's key for work on the pod as a whole. */
 const WHOLE_POD = '';
 const NETWORK_RETRY_MS = 2000;
-/** Restarts of all containers have no back-off, so this pause keeps a pod that fails at once from using up the node. */
+/** Restarts of all containers have no back-off, so this pause keeps a pod that fails immediately from overloading the node. */
 const RESTART_ALL_PAUSE_MS = 1000;
 
 export interface Worker {

@@ -46,7 +46,7 @@ export function decideResize({ deps, view, waker }: Worker): void {
   }
   view.allocate();
   deps.event(wanted, 'Normal', 'ResizeStarted', 'Pod resize started');
-  // The failure of an earlier resize neither describes nor delays this one.
+  // The error and retry delay of an earlier resize do not apply to this one.
   view.resizing = undefined;
   waker.succeeded(RESIZE);
 }

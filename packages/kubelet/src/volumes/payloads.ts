@@ -82,7 +82,7 @@ async function projectOne(
   return downwardFiles(pod, downwardAPI?.items ?? [], defaultMode, sources.fields(pod));
 }
 
-/** If the pod's user or group is known, nobody else may read a credential. The writer adds the group's permission. */
+/** If the pod's user or group is known, nobody else may read a credential. The atomic writer adds group read access. */
 function credentialFile(pod: PodObject, text: string, defaultMode: number): ProjectedFile {
   const { userId, groupId } = ownersOf(pod);
   return {

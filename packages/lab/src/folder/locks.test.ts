@@ -31,7 +31,7 @@ test('a removal waits for another process, and continues when that is killed', a
   assert.deepEqual(awaited, [other.pid]);
 });
 
-test('LOCK-1 of several creations only one finds no lab, and it can still remove the lab', async () => {
+test('LOCK-1 only one of several concurrent commands creates the lab, and it can still remove it', async () => {
   const folder = { name: 'x', path: `/labs/${randomUUID()}` };
   let exists = false;
   const create = async () => {

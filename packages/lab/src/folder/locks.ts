@@ -30,8 +30,8 @@ export async function takeCreationLock(
 }
 
 /**
- * Each process writes a file and then looks for others, so of two at least one sees the other, withdraws and tries again. The file of a
- * process that was killed is ignored.
+ * Each process writes a lock file and then looks for other lock files. If two processes race, at least one sees the other's file, removes
+ * its own and retries. The file of a process that was killed is ignored.
  */
 async function takeLock(
   folder: string,

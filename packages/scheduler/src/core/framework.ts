@@ -25,7 +25,7 @@ export interface Rejection {
   readonly reasons: readonly string[];
   /** True if removing pods from the node would not help. */
   readonly isUnresolvable?: boolean;
-  /** True if the filter failed. The attempt then fails even if another node fits, so that the error is not hidden. */
+  /** True if the filter hit an error. The attempt then fails even if another node fits, so that the error is not hidden. */
   readonly isError?: boolean;
 }
 
@@ -132,7 +132,7 @@ export interface DevicePlan {
 /** Reserve and PreBind: runs after a node was chosen. If it throws, the choice is undone. */
 export interface PreBindPlugin {
   readonly name: string;
-  /** PreBindPreFlight: whether `preBind` has work to do. The pod is then nominated for its node meanwhile. */
+  /** PreBindPreFlight: whether `preBind` has work to do. If so, the pod is nominated for its node while `preBind` runs. */
   hasWork?(pod: AnyPod): boolean;
   preBind(pod: AnyPod, nodeName: string, signal: AbortSignal, node: AnyNode): Promise<void>;
   /** Unreserve: called if the pod was not bound after all. */

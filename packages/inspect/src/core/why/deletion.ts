@@ -65,7 +65,7 @@ export const deletionRules: Rules<AnyObject, Related> = {
   },
 };
 
-/** WHY-2: what the deletion of its claim does to a volume's data. If the volume could not be read, the worst is assumed. */
+/** WHY-2: what the deletion of its claim does to a volume's data. Assumes data loss if the volume could not be read. */
 function dataWarning(name: string | undefined, volume: PersistentVolume | undefined): string {
   const policy = volume?.spec?.persistentVolumeReclaimPolicy;
   if (policy === 'Retain') return `The data of volume ${name} is kept, because its reclaim policy is Retain.`;
@@ -118,7 +118,7 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
     const next = `Keep the claim while you need the volume. ${warning} The deletion cannot be undone, and ${remove} completes it.`;
     return because('finalizer', answer, held, next);
   }
-  // A finalizer that none of Kubernetes' controllers removes is the likelier obstacle.
+  // A finalizer that no built-in controller removes is more likely to be blocking the deletion.
   const finalizer = finalizers.find((name) => !FINALIZERS.has(name)) ?? finalizers[0];
   if (finalizer === undefined)
     return because('ending', `${title(facts)} is being deleted.`, [since], CHECK_CONTROLLER);

@@ -9,7 +9,7 @@ const WAIT = /^Wait(\. |, or |\.$)(If (nothing changes|the counts do not change)
 
 /** Replaces the advice to wait if the object has not changed for a long time. */
 export function withElapsedTime(facts: Facts, found: Explanation): Explanation {
-  // An answer that leads through another object already has that object's time.
+  // If the cause is in another object, the answer already includes that object's elapsed time.
   if (!found.next.startsWith('Wait') || found.sentences !== undefined) return found;
   const { creationTimestamp, deletionTimestamp, managedFields = [] } = facts.object?.metadata ?? {};
   const times = [

@@ -85,7 +85,7 @@ suite('WHY-2 advice that can destroy data', () => {
     );
   });
 
-  test('whatever blocks the deletion of a claim, the answer warns before it unblocks it', async () => {
+  test('the answer warns about data loss before any step that unblocks the deletion of a claim', async () => {
     const spec = { nodeName: 'node-1', volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] };
     for (const finalizer of ['kubernetes.io/pvc-protection', 'example.com/keep']) {
       const objects = [claim(leaving(finalizer)), volume('Delete'), make(PODS, 'p', { spec })] as const;
@@ -208,7 +208,7 @@ suite('elapsed time', () => {
     assert.doesNotMatch(await initializing(420, { restartPolicy: 'Always' }), /must exit/);
   });
 
-  test('the advice to wait ends when nothing has changed for minutes', async () => {
+  test('the answer no longer suggests waiting when nothing has changed for minutes', async () => {
     const waiting = (metadata: object) => ask([make(PODS, 'p', { spec: podSpec }, metadata), node]);
     assert.match(await waiting({}), /Next: Wait\./);
     assert.match(
@@ -241,7 +241,7 @@ suite('elapsed time', () => {
   });
 });
 
-test('an object that lacks pods gives the cause of the workload that should create them', async () => {
+test('if an object has no pods, the cause comes from the workload that should create them', async () => {
   const selector = { matchLabels: labels };
   const template = {
     metadata: { labels },

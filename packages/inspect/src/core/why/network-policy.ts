@@ -19,7 +19,7 @@ export interface Client {
   readonly labels: Labels;
 }
 
-/** The policies that isolate a pod in one direction. None applies to a pod in its node's network. */
+/** The policies that isolate a pod in one direction. Policies do not apply to `hostNetwork` pods. */
 function isolating(
   policies: readonly NetworkPolicy[],
   pod: Pod,

@@ -30,7 +30,7 @@ interface Related {
   pods: readonly Pod[];
   /** The Service is examined as another object's backend, which does not need an external address. */
   isBackend: boolean;
-  /** Not checked for a backend, of which only one port and one client matter. */
+  /** Not checked if the Service is a backend, because then only one port and one client matter. */
   policy: Finding | undefined;
 }
 

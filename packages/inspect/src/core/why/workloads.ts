@@ -47,7 +47,7 @@ export async function workloadWith(
 ): Promise<Facts | undefined> {
   const isCandidate = (workload: Workload) => {
     const { template } = workload.spec?.jobTemplate?.spec ?? workload.spec ?? {};
-    // The owner speaks for its ReplicaSets and Jobs, which may have outdated templates.
+    // Use the owner instead of its ReplicaSets and Jobs, which may have outdated templates.
     const hasOwner = WORKLOADS.some(({ kind }) => kind === controllerOf(workload)?.kind);
     return template !== undefined && !hasOwner && isWanted(template);
   };

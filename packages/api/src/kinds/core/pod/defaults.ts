@@ -17,7 +17,7 @@ export function defaultPod(pod: Pod): void {
   if (pod.spec.hostNetwork === true) defaultHostPorts(pod.spec);
 }
 
-/** Older versions stored fewer pod-level requests. Adding them in an update would count as a forbidden change of the spec. */
+/** Older kubelab versions defaulted fewer pod-level requests. Adding them in an update would be rejected as a change to the spec. */
 export function keepStoredPodLevelRequests({ spec }: Pod, old: Pod): void {
   const { resources } = old.spec;
   if (resources === undefined) return;
@@ -31,7 +31,7 @@ function requestWhatIsLimited(resources: ResourceRequirements | undefined): void
   resources.requests = { ...resources.limits, ...resources.requests };
 }
 
-/** If the pod as a whole has limits, its requests default to the total of its containers' requests, or else to its limits. */
+/** If a pod has pod-level limits, its requests default to the sum of its containers' requests, or else to those limits. */
 function defaultPodLevelRequests(spec: PodSpec): void {
   const { resources, initContainers } = spec;
   if (resources === undefined || Object.keys(resources.limits ?? {}).length === 0 || hasBadAmounts(spec))

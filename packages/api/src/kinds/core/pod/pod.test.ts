@@ -294,7 +294,7 @@ test('a stored pod whose spec would be refused today can still get a label, but 
   assert.match(found.join('\n'), /^spec\.hostname: Invalid value: "Nor This"/);
 });
 
-test('the requests of a pod as a whole default to those of its containers, or else to its limits', () => {
+test('pod-level requests default to the sum of the container requests, or else to the limits', () => {
   const limits = { cpu: '1', memory: '1Gi' };
   const requestsWith = (...all: object[]) => {
     const containers = all.map((resources, index) => ({ ...container, name: `c${index}`, resources }));

@@ -51,7 +51,7 @@ function isPastGrace({ metadata }: SeenPod, nowMs: number): boolean {
 /** All containers with the sidecars, or one init container with the sidecars before it. Resources of the pod as a whole replace the sum. */
 function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
   const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
-  // Until a resize has taken effect, a container counts with the larger of its old and new amounts.
+  // Until a resize has taken effect, the quota is charged the larger of a container's old and new amounts.
   const amountsOf = ({ name, resources }: DeepReadonly<Container>) =>
     maxOfLists(resources?.[side], statuses.find((one) => one.name === name)?.resources?.[side]);
   let running: MutableResourceList = {};
