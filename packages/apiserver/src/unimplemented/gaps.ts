@@ -79,7 +79,7 @@ export const GAPS: readonly Gap[] = [
     types: ['PodSecurityContext'],
     fields: ['supplementalGroupsPolicy'],
     when: is('Strict'),
-    instead: 'nodes that run containers reject the pod',
+    instead: 'the kubelet rejects the pod, except on hollow nodes',
     event: 'SupplementalGroupsPolicyNotSupported',
   },
   {

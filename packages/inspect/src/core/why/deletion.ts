@@ -106,7 +106,7 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
   const until = (what: string) => `${title(facts)} is stuck in Terminating until ${what}.`;
   if (users.length > 0) {
     const remove = kubectl(facts, 'delete', 'pod', ...users.slice(0, 5));
-    const next = `To complete the deletion, run ${remove}, and scale down a workload that would recreate those pods.`;
+    const next = `To complete the deletion, run ${remove}, and scale down any workload that would recreate those pods.`;
     return because('finalizer', until('no pod uses it'), [...held, `pods: ${some(users)}`], next);
   }
   const { spec, status } = object as PersistentVolume;
@@ -115,7 +115,7 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
     const answer = `${title(facts)} is Terminating, but pods can use it as before until its claim ${namespace}/${name} is deleted.`;
     const remove = kubectlIn(namespace, 'delete', 'pvc', name);
     const warning = dataWarning(nameOf(object), object as PersistentVolume);
-    const next = `Keep the claim while you need the volume. ${warning} The deletion cannot be undone, and ${remove} completes it.`;
+    const next = `Keep the claim while you need the volume. ${warning} The deletion cannot be canceled. To complete it, run ${remove}.`;
     return because('finalizer', answer, held, next);
   }
   // A finalizer that no built-in controller removes is more likely to be blocking the deletion.
