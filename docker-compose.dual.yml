@@ -24,6 +24,7 @@ services:
       - --tls-private-key-file=/etc/kubelab/pki/apiserver.key
       - --service-cluster-ip-range=10.96.0.0/16,fd00:10:96::/112
       - --service-account-issuer=https://kubernetes.default.svc.cluster.local
+      - --service-account-jwks-uri=https://kubernetes.default.svc.cluster.local/openid/v1/jwks
       - --service-account-key-file=/etc/kubelab/pki/sa.pub
       - --service-account-signing-key-file=/etc/kubelab/pki/sa.key
       - --kubelet-certificate-authority=/etc/kubelab/pki/ca.crt
@@ -52,6 +53,7 @@ services:
       - --tls-private-key-file=/etc/kubelab/pki/apiserver.key
       - --service-cluster-ip-range=10.96.0.0/16,fd00:10:96::/112
       - --service-account-issuer=https://kubernetes.default.svc.cluster.local
+      - --service-account-jwks-uri=https://kubernetes.default.svc.cluster.local/openid/v1/jwks
       - --service-account-key-file=/etc/kubelab/pki/sa.pub
       - --service-account-signing-key-file=/etc/kubelab/pki/sa.key
       - --kubelet-certificate-authority=/etc/kubelab/pki/ca.crt

@@ -172,6 +172,7 @@ services:
       - --tls-private-key-file=/etc/kubelab/pki/apiserver.key
       - --service-cluster-ip-range=10.96.0.0/16
       - --service-account-issuer=https://kubernetes.default.svc.cluster.local
+      - --service-account-jwks-uri=https://kubernetes.default.svc.cluster.local/openid/v1/jwks
       - --service-account-key-file=/etc/kubelab/pki/sa.pub
       - --service-account-signing-key-file=/etc/kubelab/pki/sa.key
       - --kubelet-certificate-authority=/etc/kubelab/pki/ca.crt
@@ -218,6 +219,7 @@ services:
       - --tls-private-key-file=/etc/kubelab/pki/apiserver.key
       - --service-cluster-ip-range=10.96.0.0/16
       - --service-account-issuer=https://kubernetes.default.svc.cluster.local
+      - --service-account-jwks-uri=https://kubernetes.default.svc.cluster.local/openid/v1/jwks
       - --service-account-key-file=/etc/kubelab/pki/sa.pub
       - --service-account-signing-key-file=/etc/kubelab/pki/sa.key
       - --kubelet-certificate-authority=/etc/kubelab/pki/ca.crt
@@ -332,6 +334,7 @@ services:
     cap_add:
       - SYS_ADMIN
       - NET_ADMIN
+      - SYS_PTRACE
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000
@@ -389,6 +392,7 @@ services:
     cap_add:
       - SYS_ADMIN
       - NET_ADMIN
+      - SYS_PTRACE
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000
@@ -446,6 +450,7 @@ services:
     cap_add:
       - SYS_ADMIN
       - NET_ADMIN
+      - SYS_PTRACE
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000

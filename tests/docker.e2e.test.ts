@@ -114,6 +114,33 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
     },
   );
 
+  test('kubectl exec works in a container that does not run as root', async () => {
+    const overrides = JSON.stringify({
+      spec: { securityContext: { runAsUser: 1000 }, terminationGracePeriodSeconds: 0 },
+    });
+    await lab.kubectlOk([
+      'run',
+      'user',
+      `--image=${TEST_IMAGE}`,
+      `--overrides=${overrides}`,
+      '--command',
+      '--',
+      'sleep',
+      '300',
+    ]);
+    await lab.kubectlOk(['wait', '--for=condition=Ready', 'pod/user', '--timeout=60s']);
+    assert.equal(await lab.kubectlOk(['exec', 'user', '--', 'id', '-u']), '1000\n');
+    await lab.kubectlOk(['delete', 'pod', 'user']);
+  });
+
+  test("OpenID discovery points to a name in the API server's certificate", async () => {
+    const discovery = await lab.kubectlOk(['get', '--raw', '/.well-known/openid-configuration']);
+    assert.match(
+      discovery,
+      /"jwks_uri":"https:\/\/kubernetes\.default\.svc\.cluster\.local\/openid\/v1\/jwks"/,
+    );
+  });
+
   test('the demo answers without a registry, and kubelab kubectl works without an installed kubectl', async () => {
     assert.match(
       await lab.ok(['demo']),

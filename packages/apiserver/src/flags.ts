@@ -92,6 +92,10 @@ const OWN_FLAGS = {
     default: 'https://kubernetes.default.svc.cluster.local',
     description: 'the issuer of service account tokens',
   },
+  'service-account-jwks-uri': {
+    type: 'string',
+    description: "the URL of the token keys in the OpenID discovery document; default: this server's address",
+  },
   'service-account-key-file': {
     type: 'list',
     required: true,

@@ -58,8 +58,8 @@ const GROUPS: readonly Group[] = [
     flags: { 'service-account-lookup': 'true' },
   },
   {
-    why: 'this server signs service account tokens and serves their public keys itself',
-    flags: { 'service-account-jwks-uri': '', 'service-account-signing-endpoint': '' },
+    why: 'this server signs service account tokens itself',
+    flags: { 'service-account-signing-endpoint': '' },
   },
   {
     why: 'all objects are stored as JSON under /registry, in one etcd cluster',

@@ -6,7 +6,7 @@ import type { NonResourceRoute } from './handler.ts';
 export function issuerRoutes(
   tokens: ServiceAccountTokens,
   issuer: string,
-  serverAddress: () => string,
+  jwksUri: () => string,
 ): NonResourceRoute[] {
   return [
     {
@@ -14,7 +14,7 @@ export function issuerRoutes(
       handle: () =>
         jsonBody(200, {
           issuer,
-          jwks_uri: `https://${serverAddress()}/openid/v1/jwks`,
+          jwks_uri: jwksUri(),
           response_types_supported: ['id_token'],
           subject_types_supported: ['public'],
           id_token_signing_alg_values_supported: tokens.algorithms,

@@ -52,7 +52,11 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
     versionRoute(),
     ...discoveryRoutes(address, served, aggregator),
     ...openapiRoutes(clock, served, aggregator),
-    ...issuerRoutes(tokens, flags['service-account-issuer'], address),
+    ...issuerRoutes(
+      tokens,
+      flags['service-account-issuer'],
+      () => flags['service-account-jwks-uri'] || `https://${address()}/openid/v1/jwks`,
+    ),
     { path: '/metrics', handle: () => textBody(200, metrics.text()) },
     ...(features.enabled('ComponentFlagz') ? [flagzRoute(flagTexts)] : []),
   ];

@@ -123,6 +123,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     certFile: `${pki}/apiserver-etcd-client.crt`,
     keyFile: `${pki}/apiserver-etcd-client.key`,
   };
+  const issuer = `https://kubernetes.default.svc.${plan.clusterDomain}`;
   return flagList({
     // Pods of an IPv6 cluster reach the API by IPv6.
     'bind-address': plan.ipFamily === 'ipv6' ? addressesOf(plan, member) : listenHost(member),
@@ -138,7 +139,12 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'tls-cert-file': `${pki}/apiserver.crt`,
     'tls-private-key-file': `${pki}/apiserver.key`,
     'service-cluster-ip-range': plan.serviceCidr,
-    'service-account-issuer': `https://kubernetes.default.svc.${plan.clusterDomain}`,
+    'service-account-issuer': issuer,
+    // An address that the engine assigns is not in the server's certificate.
+    'service-account-jwks-uri':
+      plan.driver === 'docker' && nodeIps(plan, member) === undefined
+        ? `${issuer}/openid/v1/jwks`
+        : undefined,
     'service-account-key-file': `${pki}/sa.pub`,
     'service-account-signing-key-file': `${pki}/sa.key`,
     'kubelet-certificate-authority': `${pki}/ca.crt`,

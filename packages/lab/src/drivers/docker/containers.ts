@@ -67,7 +67,8 @@ export function networkName(plan: LabPlan): string {
  * The additional privileges of a node's container. They are no more than an inner engine needs, and exclude setting the machine's clock.
  */
 export const NODE_PRIVILEGES = {
-  capabilities: ['SYS_ADMIN', 'NET_ADMIN'],
+  // To run a command in a container of another user than root, runc opens that process's namespaces, which needs SYS_PTRACE.
+  capabilities: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'],
   // The inner engine calls mount and unshare. Read-only mounts of the container are made writable by its entry point.
   securityOptions: ['seccomp=unconfined', 'apparmor=unconfined'],
 } as const;

@@ -85,7 +85,7 @@ suite('containers of a lab', () => {
     assert.match(text, /--cpu-period 100000 --cpu-quota 50000 --memory 2147483648/);
     assert.deepEqual(
       [...text.matchAll(/--cap-add (\S+)/g)].map(([, name]) => name),
-      ['SYS_ADMIN', 'NET_ADMIN'],
+      ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'],
     );
     assert.ok(!text.includes('--privileged'));
   });
