@@ -1,21 +1,32 @@
+/**
+ * Rewrites the results in `docs/CONFORMANCE.md`: `node scripts/conformance/main.ts FOLDER…`. Each folder holds the JUnit reports of one run,
+ * and its name becomes the title of the run's row.
+ */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { conformancePage, type KnownReason, mergeReports } from './report.ts';
+import { basename, join, resolve } from 'node:path';
+import { type KnownReason, mergeReports, resultTables } from './report.ts';
 
-/** Writes `docs/CONFORMANCE.md` from the reports of one run: `node scripts/conformance/main.ts FOLDER "what ran, and where"`. */
-const [folder, about = ''] = process.argv.slice(2);
-if (folder === undefined) {
-  process.stderr.write('usage: node scripts/conformance/main.ts FOLDER ["what ran, and where"]\n');
+const folders = process.argv.slice(2);
+if (folders.length === 0) {
+  process.stderr.write('usage: node scripts/conformance/main.ts FOLDER…\n');
   process.exit(2);
 }
-const names = globSync('junit*.xml', { cwd: folder });
-const results = mergeReports(names.map((name) => readFileSync(join(folder, name), 'utf8')));
-if (results.length === 0) {
-  process.stderr.write(`${folder} has no JUnit reports (junit*.xml) with conformance cases\n`);
-  process.exit(1);
-}
+const runs = new Map(
+  folders.map((folder) => {
+    const names = globSync('**/junit*.xml', { cwd: folder });
+    const results = mergeReports(names.map((name) => readFileSync(join(folder, name), 'utf8')));
+    if (results.length === 0) {
+      process.stderr.write(`${folder} has no JUnit reports (junit*.xml) with results\n`);
+      process.exit(1);
+    }
+    return [basename(folder), results];
+  }),
+);
 
 const known = JSON.parse(readFileSync(join(import.meta.dirname, 'known.json'), 'utf8')) as KnownReason[];
 const page = resolve(import.meta.dirname, '../../docs/CONFORMANCE.md');
-writeFileSync(page, conformancePage(results, known, about));
-process.stdout.write(`${page}: ${results.length} cases\n`);
+const tables = `<!-- results -->\n\n${resultTables(runs, known)}\n\n<!-- /results -->`;
+writeFileSync(
+  page,
+  readFileSync(page, 'utf8').replace(/<!-- results -->[\s\S]*<!-- \/results -->/, () => tables),
+);

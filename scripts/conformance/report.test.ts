@@ -1,36 +1,39 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conformancePage, mergeReports } from './report.ts';
+import { mergeReports, resultTables } from './report.ts';
 
 const report = (cases: string) => `<?xml version="1.0"?><testsuite>${cases}</testsuite>`;
 const first = report(`
-  <testcase name="[sig-apps] Job should run [Conformance]" classname="Kubernetes e2e suite" time="3"></testcase>
-  <testcase name="[sig-apps] Job should wait [Conformance]" time="0"><skipped></skipped></testcase>
-  <testcase name="[sig-node] Pods a &lt;b&gt; | c [Conformance]" time="1"><failure type="Failure">/src/x.go:1
-    timed out &amp; gone</failure></testcase>
-  <testcase name="[sig-node] something else" time="1"/>`);
+  <testcase name="[SynchronizedBeforeSuite]" time="1"></testcase>
+  <testcase name="[It] [sig-apps] Job should run [Conformance] [sig-apps, Conformance]" time="3"></testcase>
+  <testcase name="[It] [sig-apps] Job should wait" time="0"><skipped message="skipped"></skipped></testcase>
+  <testcase name="[It] [sig-apps] Job needs a cloud" time="0"><skipped message="skipped - no cloud"></skipped></testcase>
+  <testcase name="[It] [sig-node] Pods a &lt;b&gt; | c" time="1"><failure message="timed out &amp; gone&#xA;more">…</failure></testcase>`);
 const second = report(`
-  <testcase name="[sig-apps] Job should run [Conformance]" time="0"><skipped/></testcase>
-  <testcase name="[sig-apps] Job should wait [Conformance]" time="0"><skipped/></testcase>`);
+  <testcase name="[It] [sig-apps] Job should run [Conformance] [sig-apps, Conformance]"><skipped message="skipped"/></testcase>
+  <testcase name="[It] [sig-apps] Job should wait" time="9"/>
+  <testcase name="[It] [sig-node] Pods a &lt;b&gt; | c" time="1"/>`);
 
-test('reports of parallel workers become one list: what one skipped another may have run', () => {
-  assert.deepEqual(
-    mergeReports([second, first]).map(({ name, state }) => [name.slice(0, 26), state]),
-    [
-      ['[sig-apps] Job should run ', 'passed'],
-      ['[sig-apps] Job should wait', 'not-run'],
-      ['[sig-node] Pods a <b> | c ', 'failed'],
-    ],
-  );
+test('merges the reports of a run, and keeps a failure even if the case passed later', () => {
+  for (const reports of [
+    [first, second],
+    [second, first],
+  ])
+    assert.deepEqual(
+      mergeReports(reports).map(({ name, state }) => [name, state]),
+      [
+        ['[sig-apps] Job needs a cloud', 'skipped'],
+        ['[sig-apps] Job should run', 'passed'],
+        ['[sig-apps] Job should wait', 'passed'],
+        ['[sig-node] Pods a <b> | c', 'failed'],
+      ],
+    );
 });
 
-test('the page counts by group and gives each failure its reason, known or as the suite has it', () => {
-  const results = mergeReports([first]);
-  const page = conformancePage(results, [], 'A run.');
-  assert.match(page, /\| apps \| 1 \| 0 \| 1 \|/);
-  assert.match(page, /Pods a \\<b\\> \\\| c \| not explained yet: timed out & gone/);
-  assert.match(
-    conformancePage(results, [{ case: 'Pods a', reason: 'no such thing' }], ''),
-    /\| no such thing \|/,
-  );
+test('counts the results of each run, and gives each failure its known reason or its message', () => {
+  const runs = new Map([['netns', mergeReports([first])]]);
+  const tables = resultTables(runs, []);
+  assert.match(tables, /\| netns \| 1 \| 1 \| 1 \|/);
+  assert.match(tables, /Pods a \\<b\\> \\\| c \| Not explained yet: timed out & gone \|/);
+  assert.match(resultTables(runs, [{ case: 'Pods a', reason: 'no such thing' }]), /\| no such thing \|/);
 });

@@ -1,11 +1,9 @@
-/**
- * Reads the JUnit reports of a run of Kubernetes' conformance suite, and lists the result of each case by group (the SIG that owns it).
- * Pure: text in, text out.
- */
+/** Turns the JUnit reports of Kubernetes' end-to-end suite into the tables of `docs/CONFORMANCE.md`. Pure. */
 export interface CaseResult {
-  /** The suite's name for the case, without the labels at its end: `[sig-apps] Job should …`. */
+  /** The suite's name for the case, without its labels: `[sig-apps] Job should …`. */
   readonly name: string;
-  readonly state: 'passed' | 'failed' | 'not-run';
+  /** A case skips itself if it does not apply, for example to a storage driver. */
+  readonly state: 'passed' | 'failed' | 'skipped';
   /** For failures, the first line of the suite's message. */
   readonly message?: string | undefined;
 }
@@ -26,85 +24,55 @@ function unescape(text: string): string {
   );
 }
 
-/** Parallel workers write one report each, in which the cases of the others are skipped. */
+/** Each report lists all cases, and marks those that its filter excluded as skipped without a reason. A rerun never hides a failure. */
 export function mergeReports(reports: readonly string[]): CaseResult[] {
   const cases = new Map<string, CaseResult>();
   for (const report of reports) {
-    for (const [, attributes = '', body = ''] of report.matchAll(
-      /<testcase\b([^>]*?)(?:\/>|>([\s\S]*?)<\/testcase>)/g,
+    for (const [, fullName = '', body = ''] of report.matchAll(
+      /<testcase name="\[It\] ([^"]*)"[^>]*?(?:\/>|>([\s\S]*?)<\/testcase>)/g,
     )) {
-      const name = unescape(/\bname="([^"]*)"/.exec(attributes)?.[1] ?? '');
-      if (!name.includes('[Conformance]')) continue;
-      const failure = /<(?:failure|error)\b[^>]*>([\s\S]*?)<\//.exec(body)?.[1];
-      const state = failure !== undefined ? 'failed' : body.includes('<skipped') ? 'not-run' : 'passed';
-      const known = cases.get(name);
-      if (known !== undefined && known.state !== 'not-run') continue;
-      const message = failure === undefined ? undefined : firstWords(unescape(failure));
-      cases.set(name, { name, state, message });
+      if (/<skipped message="(?:skipped|pending)"/.test(body) || cases.get(fullName)?.state === 'failed')
+        continue;
+      const failure = /<(?:failure|error) message="([^"]*)"/.exec(body)?.[1];
+      const state = failure !== undefined ? 'failed' : body.includes('<skipped') ? 'skipped' : 'passed';
+      const message =
+        failure === undefined ? undefined : unescape(failure).trim().split('\n')[0]?.slice(0, 160);
+      cases.set(fullName, { name: withoutLabels(unescape(fullName)), state, message });
     }
   }
   return [...cases.values()].toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** The line that says what went wrong. The suite's message begins with a position in its sources. */
-function firstWords(text: string): string {
-  const said = /^\s*Message: "(.*)",$/m.exec(text)?.[1];
-  if (said !== undefined) return said.replaceAll('\\"', '"').slice(0, 160);
-  const lines = text
-    .split('\n')
-    .map((line) => line.trim().replace(/^[A-Z][a-z]{2} \d+ [\d:.]+: /, ''))
-    .filter((line) => line !== '' && !/^(\/|_output|Expected$|Unexpected error:$|<)/.test(line));
-  return (lines[0] ?? 'no message').slice(0, 160);
-}
-
-export function groupOf(name: string): string {
-  return /^\[(?:sig-)?([\w-]+)\]/.exec(name)?.[1] ?? 'other';
-}
-
-/** Makes the page `docs/CONFORMANCE.md`. */
-export function conformancePage(
-  results: readonly CaseResult[],
+/** One table with the counts of each run, and one with the reason for each failure. */
+export function resultTables(
+  runs: ReadonlyMap<string, readonly CaseResult[]>,
   known: readonly KnownReason[],
-  about: string,
 ): string {
-  const groups = Object.entries(Object.groupBy(results, ({ name }) => groupOf(name))).toSorted(([a], [b]) =>
-    a.localeCompare(b),
-  );
-  const count = (list: readonly CaseResult[], state: CaseResult['state']) =>
-    list.filter((result) => result.state === state).length;
-  const row = (name: string, list: readonly CaseResult[]) =>
-    `| ${name} | ${count(list, 'passed')} | ${count(list, 'failed')} | ${count(list, 'not-run')} |`;
+  const counts = [...runs].map(([run, results]) => {
+    const { passed = [], failed = [], skipped = [] } = Object.groupBy(results, ({ state }) => state);
+    return row(run, passed.length, failed.length, skipped.length);
+  });
   const reasonOf = ({ name, message }: CaseResult) =>
-    known.find((each) => name.includes(each.case))?.reason ?? `not explained yet: ${message ?? 'no message'}`;
-  const failed = results.filter(({ state }) => state === 'failed');
+    known.find((each) => name.includes(each.case))?.reason ?? `Not explained yet: ${message}`;
+  const failures = [...runs].flatMap(([run, results]) =>
+    results
+      .filter(({ state }) => state === 'failed')
+      .map((result) => row(run, result.name, reasonOf(result))),
+  );
   return [
-    '# Conformance',
-    '',
-    `${about} Generated by \`node scripts/conformance/main.ts FOLDER\` from the run's JUnit reports.`,
-    '',
-    '| group | passed | failed | not run |',
+    '| Run | Passed | Failed | Skipped by the suite |',
     '|---|---|---|---|',
-    ...groups.map(([name, list = []]) => row(name, list)),
-    row('**all**', results),
-    '',
-    '## Failed',
-    '',
-    ...(failed.length === 0
-      ? ['None.']
-      : [
-          '| case | reason |',
-          '|---|---|',
-          ...failed.map((result) => `| ${cell(withoutLabels(result.name))} | ${cell(reasonOf(result))} |`),
-        ]),
-    '',
+    ...counts,
+    ...(failures.length === 0 ? [] : ['', '| Run | Failed case | Reason |', '|---|---|---|', ...failures]),
   ].join('\n');
 }
 
 function withoutLabels(name: string): string {
-  return name.replace(/\s*\[(?:Conformance|NodeConformance|LinuxOnly|Slow|Serial|Disruptive)\]/g, '');
+  return name
+    .replace(/ \[sig-[^\]]*\]$/, '')
+    .replace(/ \[(?:Conformance|NodeConformance|LinuxOnly|Slow|Serial|Disruptive|Beta|Feature[^\]]*)\]/g, '');
 }
 
-/** Escapes text for the cell of a table. */
-function cell(text: string): string {
-  return text.replace(/[|<>\\]/g, (sign) => `\\${sign}`);
+function row(...cells: readonly (string | number)[]): string {
+  return `| ${cells.map((cell) => String(cell).replace(/[|<>\\]/g, '\\$&')).join(' | ')} |`;
 }
