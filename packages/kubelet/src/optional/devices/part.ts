@@ -30,8 +30,12 @@ export function createPart(context: PartContext): OptionalPart {
     isActive: (uid) => workers.isActive(uid),
   });
   reporter.include(() => ({ devices: devices.counts() }));
+  const registered = new Set<string>();
   const drivers = new PluginSet<DraDriver>({
-    connect: (name, socket, versions) => connectDraDriver(name, socket, versions, { clock, onHealth }),
+    connect(name, socket, versions) {
+      registered.add(name);
+      return connectDraDriver(name, socket, versions, { clock, onHealth });
+    },
   });
   const stateFile = join(folder, 'dra_manager_state');
   const claims = new ClaimManager({ client, clock, stateFile, driver: (name) => drivers.get(name) });
@@ -53,7 +57,7 @@ export function createPart(context: PartContext): OptionalPart {
         log.warn('the pod resources API is not served', { err }),
       );
     },
-    run: (signal) => deleteStaleSlices(context, () => drivers.list(), signal),
+    run: (signal) => deleteStaleSlices(context, () => drivers.list(), registered, signal),
     drivers: ['DRAPlugin', drivers],
     servedResources: () => [...devices.counts().keys()],
     admit: (pod) => devices.allocate(pod).then(() => undefined, allocationRefusal),

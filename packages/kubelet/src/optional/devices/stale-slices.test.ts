@@ -18,7 +18,8 @@ test('deletes the ResourceSlices of a driver that has not been reachable for 30 
   const gpu = { name: 'gpu', isReachable: () => Promise.resolve(isRunning) };
   const stop = new AbortController();
   const context = { client, clock, log: silentLogger, nodeName: 'here' };
-  const loop = deleteStaleSlices(context, () => [gpu], stop.signal);
+  const registered = new Set<string>();
+  const loop = deleteStaleSlices(context, () => [gpu], registered, stop.signal);
   const slicesAfter = async (seconds: number) => {
     for (let left = seconds; left > 0; left--) await clock.advance(1000);
     return (await client.list(ResourceSlice)).items.map(({ metadata }) => metadata.name);
@@ -32,6 +33,14 @@ test('deletes the ResourceSlices of a driver that has not been reachable for 30 
   assert.deepEqual(await slicesAfter(60), ['here/gpu', 'there/gpu'], 'a restart keeps the slices');
   isRunning = false;
   assert.deepEqual(await slicesAfter(40), ['there/gpu']);
+
+  const pool = { name: 'p', generation: 1, resourceSliceCount: 1 };
+  client.seed(ResourceSlice, {
+    metadata: { name: 'brief' },
+    spec: { nodeName: 'here', driver: 'brief', pool },
+  });
+  registered.add('brief');
+  assert.deepEqual(await slicesAfter(45), ['there/gpu'], 'a driver that ran only between two checks');
   stop.abort();
   await loop;
 });

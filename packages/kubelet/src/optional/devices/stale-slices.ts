@@ -11,6 +11,8 @@ const GRACE_PERIOD_MS = 30_000;
 export function deleteStaleSlices(
   { client, clock, log, nodeName }: Pick<KubeletContext, 'client' | 'clock' | 'log' | 'nodeName'>,
   drivers: () => readonly Pick<DraDriver, 'name' | 'isReachable'>[],
+  /** The names of drivers that have registered since the last check, and may be gone again. */
+  registered: Set<string>,
   signal: AbortSignal,
 ): Promise<void> {
   const onThisNode = `spec.nodeName=${nodeName}`;
@@ -18,6 +20,8 @@ export function deleteStaleSlices(
   let hasListed = false;
 
   async function check(): Promise<void> {
+    for (const name of registered) lastSeenMs.set(name, clock.monotonic());
+    registered.clear();
     for (const driver of drivers())
       if (await driver.isReachable()) lastSeenMs.set(driver.name, clock.monotonic());
     if (!hasListed) {
