@@ -54,12 +54,12 @@ const CHECKS: readonly (readonly [title: RegExp, expected: () => (string | undef
     () => [/([\d,]+) MB/, /([\d.]+) ?% of a core/].map((each) => figure(measured('idle').result, each)),
   ],
   [
-    /conformance/,
-    () => {
-      const [, passed, failed, notRun] =
-        rowsOf('docs/CONFORMANCE.md').find(([group]) => group === 'all') ?? [];
-      return [passed, String(Number(passed) + Number(failed)), notRun];
-    },
+    /end-to-end suite/,
+    () =>
+      ['conformance', 'wider'].flatMap((name) => {
+        const [, passed, failed] = rowsOf('docs/CONFORMANCE.md').find(([run]) => run === name) ?? [];
+        return [passed, String(Number(passed) + Number(failed))];
+      }),
   ],
 ];
 

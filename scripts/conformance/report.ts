@@ -35,6 +35,7 @@ export function mergeReports(reports: readonly string[]): CaseResult[] {
         continue;
       const failure = /<(?:failure|error) message="([^"]*)"/.exec(body)?.[1];
       const state = failure !== undefined ? 'failed' : body.includes('<skipped') ? 'skipped' : 'passed';
+      if (state === 'skipped' && cases.has(fullName)) continue;
       const message =
         failure === undefined ? undefined : unescape(failure).trim().split('\n')[0]?.slice(0, 160);
       cases.set(fullName, { name: withoutLabels(unescape(fullName)), state, message });
@@ -69,8 +70,11 @@ export function resultTables(
 
 function withoutLabels(name: string): string {
   return name
-    .replace(/ \[sig-[^\]]*\]$/, '')
-    .replace(/ \[(?:Conformance|NodeConformance|LinuxOnly|Slow|Serial|Disruptive|Beta|Feature[^\]]*)\]/g, '');
+    .replace(/ \[sig-.*$/, '')
+    .replace(
+      / \[(?:Conformance|NodeConformance|LinuxOnly|Slow|Serial|Disruptive|Beta|(?:Feature|KubeletMin)[^\]]*)\]/g,
+      '',
+    );
 }
 
 function row(...cells: readonly (string | number)[]): string {
