@@ -8,15 +8,13 @@ test('a claim is charged for the most devices that it can get from each class', 
     { name: 'four', deviceClassName: 'gpu', count: 4 },
     { name: 'all', deviceClassName: 'tpu', allocationMode: 'All' },
   ];
+  const metadata = { name: 'c', uid: 'u', resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' };
   const requests = [
     { name: 'a', exactly: { deviceClassName: 'gpu' } },
     { name: 'b', firstAvailable },
   ];
-  assert.deepEqual(
-    resourceClaimQuota.usage?.({ metadata: { name: 'c' }, spec: { devices: { requests } } }, 0),
-    {
-      'gpu.deviceclass.resource.k8s.io/devices': '5',
-      'tpu.deviceclass.resource.k8s.io/devices': '32',
-    },
-  );
+  assert.deepEqual(resourceClaimQuota.usage?.({ metadata, spec: { devices: { requests } } }, 0), {
+    'gpu.deviceclass.resource.k8s.io/devices': '5',
+    'tpu.deviceclass.resource.k8s.io/devices': '32',
+  });
 });
