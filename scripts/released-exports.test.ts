@@ -5,10 +5,16 @@ import { test } from 'node:test';
 /** Each named entry of a package at commit 944ecd7, f39ed481 or bf6499fe, followed by indented lines with the values that it exported. */
 const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
 
+/** The simulator was never part of the npm package, and is now test code. */
+const MOVED: Readonly<Record<string, string>> = {
+  '@kubelab/sim': '../tests/sim/index.ts',
+  '@kubelab/sim/main': '../tests/sim/main.ts',
+};
+
 for (const block of released.trim().split(/\n(?=\S)/)) {
   const [entry = '', ...names] = block.split(/\s+/);
   test(`${entry} exports what it has released`, async () => {
-    const exported = (await import(entry)) as object;
+    const exported = (await import(MOVED[entry] ?? entry)) as object;
     assert.deepEqual(
       names.filter((name) => !(name in exported)),
       [],

@@ -39,7 +39,6 @@ const LAYERS: Readonly<Record<string, number>> = {
   ingress: 4,
   dashboard: 4,
   crashtest: 4,
-  sim: 5,
   envtest: 5,
   lab: 5,
   learn: 6,
@@ -50,6 +49,9 @@ const LAYERS: Readonly<Record<string, number>> = {
 };
 
 const LINE_LENGTH_MAX = 140;
+
+/** The folders that have a README of their own. */
+const DOCUMENTED = [...readdirSync(PACKAGES).map((pkg) => `packages/${pkg}`), 'tests/sim'];
 
 const everything = readSourceFiles(ROOT);
 const files = everything.filter(({ path }) => /^packages\/[^/]+\/src\//.test(path));
@@ -207,15 +209,15 @@ suite('tidy', () => {
     // Names of standards that have the same form as ids of invariants.
     const standards = /^(UTF|SHA|CRC|HTTP|RFC|ISO|AES|ED)-/;
     const wrong: string[] = [];
-    for (const pkg of readdirSync(PACKAGES)) {
-      const readme = join(PACKAGES, pkg, 'README.md');
+    for (const pkg of DOCUMENTED) {
+      const readme = join(ROOT, pkg, 'README.md');
       if (!existsSync(readme)) continue;
       const ids = new Set(
         [...readFileSync(readme, 'utf8').matchAll(/(?<![\w-])[A-Z]{2,}(?:-[A-Z]+)?-\d+(?![\w-])/g)]
           .map(([id]) => id)
           .filter((id) => !standards.test(id)),
       );
-      const own = files.filter((file) => file.pkg === pkg);
+      const own = everything.filter(({ path }) => path.startsWith(`${pkg}/`));
       for (const id of ids) {
         // An invariant over several members can only be asserted by a checker that sees all of them.
         const isAsserted = new RegExp(`\\b${id}\\b`);
@@ -252,7 +254,7 @@ suite('tidy', () => {
       'README.md',
       'CONTRIBUTING.md',
       'SECURITY.md',
-      ...readdirSync(PACKAGES).map((pkg) => `packages/${pkg}/README.md`),
+      ...DOCUMENTED.map((folder) => `${folder}/README.md`),
       ...markdownIn('docs'),
     ];
     const wrong = documents.flatMap((document) => {

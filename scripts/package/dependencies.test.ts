@@ -16,8 +16,6 @@ function manifest(folder: string): Manifest {
 
 test('the published package asks npm for all that its parts need: their code is in it, other packages are not', () => {
   const needed = readdirSync(join(ROOT, 'packages'))
-    // The simulator is a development tool and is not packed.
-    .filter((name) => name !== 'sim')
     .map((name) => manifest(`packages/${name}`))
     .flatMap(({ dependencies = {} }) => Object.entries(dependencies))
     .filter(([name]) => !/^(@kubelab\/|raft-consensus$)/.test(name));

@@ -9,7 +9,7 @@ function laneOf(file: string): Lane {
   if (file.startsWith('tests/beside/')) return 'beside';
   if (file.startsWith('tests/guest/')) return 'guest';
   if (file.endsWith('.long.test.ts')) return 'long';
-  return file.endsWith('.e2e.test.ts') || file.startsWith('tests/') ? 'e2e' : 'unit';
+  return file.endsWith('.e2e.test.ts') || /^tests\/(?!sim\/)/.test(file) ? 'e2e' : 'unit';
 }
 
 /** The files of a lane whose paths contain one of the words. Those in `tests/` take longest, so they come first. */

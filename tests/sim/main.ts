@@ -37,7 +37,7 @@ async function search(seeds: string, eventCount: number): Promise<void> {
       process.stdout.write(
         `seed ${seed}: ${err instanceof Error ? (err.stack ?? err.message) : String(err)}\n`,
       );
-      process.stdout.write(`replay: node packages/sim/src/main.ts --seed ${seed} --events ${eventCount}\n`);
+      process.stdout.write(`replay: node tests/sim/main.ts --seed ${seed} --events ${eventCount}\n`);
       process.exitCode = 1;
       return;
     }

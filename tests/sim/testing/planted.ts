@@ -28,8 +28,8 @@ export interface Finding {
   readonly text: string;
 }
 
-const ROOT = resolve(import.meta.dirname, '../../../..');
-const COPIED = ['component-base', 'rpc', 'raft-consensus', 'etcd-lite', 'sim'];
+const ROOT = resolve(import.meta.dirname, '../../..');
+const COPIED = ['component-base', 'rpc', 'raft-consensus', 'etcd-lite'];
 
 /** A copy of the sources, with the other modules linked in, into which bugs can be planted. */
 export class SourceCopy {
@@ -42,7 +42,8 @@ export class SourceCopy {
       if (name.startsWith('.') || name === '@kubelab' || name === 'raft-consensus') continue;
       symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));
     }
-    cpSync(join(ROOT, 'proto'), join(this.#folder, 'proto'), { recursive: true });
+    for (const path of ['package.json', 'proto', 'tests/sim'])
+      cpSync(join(ROOT, path), join(this.#folder, path), { recursive: true });
     for (const name of COPIED) {
       const copy = join(this.#folder, 'packages', name);
       mkdirSync(copy, { recursive: true });
@@ -74,7 +75,7 @@ export class SourceCopy {
 
   /** Runs the tests of a file whose titles match, with the bug. Returns whether any of them fails. */
   fails(bug: Omit<PlantedBug, 'name'> | undefined, file: string, titles: string): boolean {
-    const path = join(this.#folder, 'packages/sim/src', file);
+    const path = join(this.#folder, 'tests/sim', file);
     return this.#with(bug, () => {
       const args = ['--test', '--test-reporter=tap', `--test-name-pattern=${titles}`, path];
       // With this variable the test runner would take the process for one of its own, and run nothing.
@@ -90,7 +91,7 @@ export class SourceCopy {
   }
 
   #search(seedMax: number, timeoutMs: number): Finding | undefined {
-    const main = join(this.#folder, 'packages/sim/src/main.ts');
+    const main = join(this.#folder, 'tests/sim/main.ts');
     const { stdout, stderr, signal } = spawnSync(
       process.execPath,
       [main, '--seeds', `1-${seedMax}`, '--events', '6000'],

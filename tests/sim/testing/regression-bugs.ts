@@ -3,7 +3,7 @@ import type { PlantedBug } from './planted.ts';
 export interface RegressionBug extends Omit<PlantedBug, 'name'> {
   /** The number of etcd's issue, as in the title of the scenario. */
   readonly issue: string;
-  /** Path below `sim/src/regressions/`. */
+  /** Path below `tests/sim/regressions/`. */
   readonly test: string;
 }
 

@@ -39,7 +39,7 @@ describe('the store under simulated misfortune', () => {
         leaders += result.leaderCount;
         if (result.isLost) lost++;
       } catch (error) {
-        throw new Error(`replay: node packages/sim/src/main.ts --seed ${seed} --events ${EVENTS}`, {
+        throw new Error(`replay: node tests/sim/main.ts --seed ${seed} --events ${EVENTS}`, {
           cause: error,
         });
       }

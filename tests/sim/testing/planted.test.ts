@@ -6,7 +6,7 @@ import { BUGS } from './bugs.ts';
 import { MEMBER_BUGS, SCENARIO_BUGS } from './member-bugs.ts';
 import { REGRESSION_BUGS } from './regression-bugs.ts';
 
-const PACKAGES = resolve(import.meta.dirname, '../../..');
+const PACKAGES = resolve(import.meta.dirname, '../../../packages');
 
 test('each planted bug finds the line that it breaks, once', () => {
   const wrong = [...BUGS, ...MEMBER_BUGS, ...SCENARIO_BUGS, ...REGRESSION_BUGS].flatMap(({ file, from }) => {
