@@ -96,3 +96,5 @@ async function writePodLogs(
     }
   }
 }
+
+export { exportLogs as 'export-logs' };

@@ -16,7 +16,7 @@ import { defineCommand, toggle } from './command.ts';
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 
-export const exportObjects = defineCommand({
+const exportObjects = defineCommand({
   usage: 'export <folder> [--secrets]',
   summary:
     'Writes the objects that you created as YAML manifests for any Kubernetes cluster, one file per object.',
@@ -109,3 +109,5 @@ function applyLines(folder: string, hasDefinitions: boolean): string[] {
     all,
   ];
 }
+
+export { exportObjects as export };

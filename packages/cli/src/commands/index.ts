@@ -1,178 +1,133 @@
 import { COMPONENTS } from '@kubelab/lab/self';
-import type { CommandTable } from './command.ts';
+import type { Command, CommandTable } from './command.ts';
 
-/** Every command, in the order of `kubelab help`. A command's module is loaded when it is called. */
-export const COMMANDS: CommandTable = {
-  up: {
-    summary: 'start a lab, or add nodes and components to it',
-    load: async () => (await import('./up.ts')).up,
+/** The commands that a module exports, with their summaries. The module is only loaded when one of them is run. */
+function from<Name extends string>(
+  load: () => Promise<NoInfer<Record<Name, Command>>>,
+  summaries: Record<Name, string>,
+): CommandTable {
+  return Object.fromEntries(
+    Object.entries<string>(summaries).map(([name, summary]) => [
+      name,
+      { summary, load: async () => (await load())[name as Name] },
+    ]),
+  );
+}
+
+/** Every command, under its heading in `kubelab help`. */
+const GROUPS: Readonly<Record<string, CommandTable>> = {
+  'Get started': {
+    ...from(() => import('./up.ts'), { up: 'start a lab, or add nodes and components to it' }),
+    ...from(() => import('./demo.ts'), { demo: 'deploy a small application to experiment with' }),
+    ...from(() => import('./open.ts'), { open: 'open the dashboard or a Service, and print its address' }),
+    ...from(() => import('./learn.ts'), { learn: 'list the lessons, or start one in a separate lab' }),
+    ...from(() => import('./down.ts'), { down: 'stop a lab and delete it with all its data' }),
   },
-  down: {
-    summary: 'stop a lab and delete it with all its data',
-    load: async () => (await import('./down.ts')).down,
+  'Use the cluster': {
+    ...from(() => import('./kubectl.ts'), {
+      kubectl: 'run kubectl against the lab, even if none is installed',
+    }),
+    ...from(() => import('./env.ts'), {
+      env: 'print the environment variables for kubectl and etcdctl',
+      kubeconfig: "print the path of the lab's kubeconfig",
+    }),
+    ...from(() => import('./load.ts'), { load: 'make an image or an image archive available to all nodes' }),
+    ...from(() => import('./shell.ts'), {
+      shell: 'open a shell on a node, or run a command there',
+      cp: 'copy files to or from a node',
+    }),
+    ...from(() => import('./docker.ts'), { docker: "run docker against a node's own engine" }),
   },
-  start: {
-    summary: 'start a node or component, or the whole lab',
-    load: async () => (await import('./start-stop.ts')).start,
+  'Inspect and debug': {
+    ...from(() => import('./status.ts'), { status: 'show components, leaders, nodes and their pods' }),
+    ...from(() => import('./logs.ts'), { logs: 'show the log of a node or component' }),
+    ...from(() => import('./why.ts'), {
+      why: 'explain why a pod is not running, or what blocks another object',
+    }),
+    ...from(() => import('./trace.ts'), {
+      trace: "show the effects of an object's last change, step by step",
+    }),
+    ...from(() => import('./record.ts'), { record: 'write the recent history of a lab to one HTML file' }),
+    ...from(() => import('./export-logs.ts'), {
+      'export-logs': 'write all logs, nodes, pods and events into a folder',
+    }),
+    ...from(() => import('./prometheus.ts'), {
+      prometheus: 'print a Prometheus configuration that scrapes the lab',
+    }),
   },
-  stop: {
-    summary: 'stop a node or component, or the whole lab',
-    load: async () => (await import('./start-stop.ts')).stop,
+  'Inject faults': from(() => import('./member-ops.ts'), {
+    kill: 'kill a node or component to simulate a crash',
+    pause: 'freeze a node or component',
+    resume: 'unfreeze a paused node or component',
+    cut: 'disconnect a node or component from the network',
+    reconnect: 'restore the network connection after "cut"',
+  }),
+  'Manage labs and nodes': {
+    ...from(() => import('./labs.ts'), { labs: 'list the labs' }),
+    ...from(() => import('./start-stop.ts'), {
+      start: 'start a node or component, or the whole lab',
+      stop: 'stop a node or component, or the whole lab',
+    }),
+    ...from(() => import('./token.ts'), { token: 'manage the tokens with which nodes join the lab' }),
+    ...from(() => import('./join.ts'), {
+      join: 'add a node to a running lab from another folder or machine',
+    }),
+    ...from(() => import('./remove.ts'), { remove: 'drain a node and remove it from the lab' }),
   },
-  demo: {
-    summary: 'deploy a small application to experiment with',
-    load: async () => (await import('./demo.ts')).demo,
+  'Save and restore': {
+    ...from(() => import('./save.ts'), {
+      save: 'save the objects, volume data and nodes under a name',
+      saves: "list the lab's saves",
+    }),
+    ...from(() => import('./reset.ts'), { reset: 'return to a save, or to the initial state of the lab' }),
+    ...from(() => import('./backup.ts'), { backup: 'back up a whole lab to one file' }),
+    ...from(() => import('./restore.ts'), { restore: 'create a lab from a backup' }),
+    ...from(() => import('./export.ts'), {
+      export: 'write the objects you created as manifests for any Kubernetes',
+    }),
   },
-  learn: {
-    summary: 'list the lessons, or start one in a separate lab',
-    load: async () => (await import('./learn.ts')).learn,
+  'Test your own software': {
+    ...from(() => import('./kind.ts'), { kind: "run kind's commands, for tools and scripts that call kind" }),
+    ...from(() => import('./envtest.ts'), {
+      envtest: 'print a folder of envtest binaries for testing Go operators',
+    }),
+    ...from(() => import('./crashtest.ts'), {
+      crashtest: 'find the bugs in an operator that only a crash or a stale cache reveals',
+    }),
   },
-  kubectl: {
-    summary: 'run kubectl against the lab, even if none is installed',
-    load: async () => (await import('./kubectl.ts')).kubectl,
-  },
-  kill: {
-    summary: 'kill a node or component to simulate a crash',
-    load: async () => (await import('./member-ops.ts')).kill,
-  },
-  pause: { summary: 'freeze a node or component', load: async () => (await import('./member-ops.ts')).pause },
-  resume: {
-    summary: 'unfreeze a paused node or component',
-    load: async () => (await import('./member-ops.ts')).resume,
-  },
-  cut: {
-    summary: 'disconnect a node or component from the network',
-    load: async () => (await import('./member-ops.ts')).cut,
-  },
-  reconnect: {
-    summary: 'restore the network connection after "cut"',
-    load: async () => (await import('./member-ops.ts')).reconnect,
-  },
-  why: {
-    summary: 'explain why a pod is not running, or what blocks another object',
-    load: async () => (await import('./why.ts')).why,
-  },
-  trace: {
-    summary: "show the effects of an object's last change, step by step",
-    load: async () => (await import('./trace.ts')).trace,
-  },
-  prometheus: {
-    summary: 'print a Prometheus configuration that scrapes the lab',
-    load: async () => (await import('./prometheus.ts')).prometheus,
-  },
-  open: {
-    summary: 'open the dashboard or a Service, and print its address',
-    load: async () => (await import('./open.ts')).open,
-  },
-  token: {
-    summary: 'manage the tokens with which nodes join the lab',
-    load: async () => (await import('./token.ts')).token,
-  },
-  join: {
-    summary: 'add a node to a running lab from another folder or machine',
-    load: async () => (await import('./join.ts')).join,
-  },
-  remove: {
-    summary: 'drain a node and remove it from the lab',
-    load: async () => (await import('./remove.ts')).remove,
-  },
-  labs: { summary: 'list the labs', load: async () => (await import('./labs.ts')).labs },
-  status: {
-    summary: 'show components, leaders, nodes and their pods',
-    load: async () => (await import('./status.ts')).status,
-  },
-  load: {
-    summary: 'make an image or an image archive available to all nodes',
-    load: async () => (await import('./load.ts')).load,
-  },
-  logs: {
-    summary: 'show the log of a node or component',
-    load: async () => (await import('./logs.ts')).logs,
-  },
-  record: {
-    summary: 'write the recent history of a lab to one HTML file',
-    load: async () => (await import('./record.ts')).record,
-  },
-  'export-logs': {
-    summary: 'write all logs, nodes, pods and events into a folder',
-    load: async () => (await import('./export-logs.ts')).exportLogs,
-  },
-  export: {
-    summary: 'write the objects you created as manifests for any Kubernetes',
-    load: async () => (await import('./export.ts')).exportObjects,
-  },
-  save: {
-    summary: 'save the objects, volume data and nodes under a name',
-    load: async () => (await import('./save.ts')).save,
-  },
-  saves: { summary: "list the lab's saves", load: async () => (await import('./save.ts')).saves },
-  reset: {
-    summary: 'return to a save, or to the initial state of the lab',
-    load: async () => (await import('./reset.ts')).reset,
-  },
-  backup: {
-    summary: 'back up a whole lab to one file',
-    load: async () => (await import('./backup.ts')).backup,
-  },
-  restore: {
-    summary: 'create a lab from a backup',
-    load: async () => (await import('./restore.ts')).restore,
-  },
-  shell: {
-    summary: 'open a shell on a node, or run a command there',
-    load: async () => (await import('./shell.ts')).shell,
-  },
-  cp: { summary: 'copy files to or from a node', load: async () => (await import('./shell.ts')).copy },
-  docker: {
-    summary: "run docker against a node's own engine",
-    load: async () => (await import('./docker.ts')).docker,
-  },
-  kubeconfig: {
-    summary: "print the path of the lab's kubeconfig",
-    load: async () => (await import('./env.ts')).kubeconfig,
-  },
-  env: {
-    summary: 'print the environment variables for kubectl and etcdctl',
-    load: async () => (await import('./env.ts')).env,
-  },
-  envtest: {
-    summary: 'print a folder of envtest binaries for testing Go operators',
-    load: async () => (await import('./envtest.ts')).envtest,
-  },
-  kind: {
-    summary: "run kind's commands, for tools and scripts that call kind",
-    load: async () => (await import('./kind.ts')).kind,
-  },
-  crashtest: {
-    summary: 'find the bugs in an operator that only a crash or a stale cache reveals',
-    load: async () => (await import('./crashtest.ts')).crashtest,
-  },
-  doctor: {
-    summary: 'check whether this machine can run a lab, and how to fix it',
-    load: async () => (await import('./doctor.ts')).doctor,
-  },
-  completion: {
-    summary: 'print the completion script for bash, zsh or fish',
-    load: async () => (await import('./completion.ts')).completion(COMMANDS),
-  },
-  version: {
-    summary: 'print the versions of kubelab and of its Kubernetes',
-    load: async () => (await import('./version.ts')).version,
+  'Set up this machine': {
+    ...from(() => import('./doctor.ts'), {
+      doctor: 'check whether this machine can run a lab, and how to fix it',
+    }),
+    completion: {
+      summary: 'print the completion script for bash, zsh or fish',
+      load: async () => (await import('./completion.ts')).completion(COMMANDS),
+    },
+    ...from(() => import('./version.ts'), { version: 'print the versions of kubelab and of its Kubernetes' }),
   },
 };
 
+export const COMMANDS: CommandTable = Object.fromEntries(Object.values(GROUPS).flatMap(Object.entries));
+
+/** The programs that replace one of Kubernetes or etcd. */
+const WITH_UPSTREAM = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
+
 export function usage(): string {
-  const rows = Object.entries(COMMANDS).map(([name, { summary }]) => `  ${name.padEnd(13)}${summary}`);
   return [
     'kubelab runs a Kubernetes cluster that you can inspect, break and reset.',
     '',
     'Usage: kubelab <command> [flags]',
     '',
-    'Commands:',
-    ...rows,
+    ...Object.entries(GROUPS).flatMap(([heading, commands]) => [
+      `${heading}:`,
+      ...Object.entries(commands).map(([name, { summary }]) => `  ${name.padEnd(13)}${summary}`),
+      '',
+    ]),
+    'Components that you can run directly, with the flag names of their upstream counterparts:',
+    `  ${WITH_UPSTREAM.join(', ')}`,
     '',
-    'Components that you can run directly, with the same flags as upstream:',
-    `  ${COMPONENTS.join(', ')}`,
+    "kubelab's own programs, which a lab starts for you:",
+    `  ${COMPONENTS.filter((name) => !WITH_UPSTREAM.includes(name)).join(', ')}`,
     '',
     'A "member" is a node or component of a lab, such as node-1 or etcd-2.',
     'Run "kubelab <command> --help" for more information about a command.',

@@ -20,7 +20,7 @@ export const shell = defineCommand({
   },
 });
 
-export const copy = defineCommand({
+export const cp = defineCommand({
   usage: 'cp <from> <to>',
   summary:
     'Copies a file or a folder to or from a node: kubelab cp web.yaml node-1:/etc/kubernetes/manifests/',

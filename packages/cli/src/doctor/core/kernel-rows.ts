@@ -3,7 +3,7 @@ import { CONTROLLERS, type DriverName, hasSecurityOption, isWsl } from '@kubelab
 import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;
-/** The usual lab takes 1.2 GB at rest. A machine of 4 GiB reports somewhat less than that. */
+/** An idle default lab uses about 700 MB with its container engines (bench/README.md). A 4 GiB machine reports somewhat less than 4 GiB. */
 const MEMORY_MIN_BYTES = 1.5 * GIB;
 const MEMORY_GOOD_BYTES = 3.5 * GIB;
 const DISK_MIN_BYTES = 2 * GIB;
@@ -50,7 +50,7 @@ export function memory(facts: Facts, driver: DriverName): Verdict | undefined {
   const free = availableBytes === undefined ? '' : `, ${gib(availableBytes)} available`;
   const found = `${gib(memoryBytes)}${vm === undefined ? '' : " in the engine's virtual machine"}${free}`;
   const smaller = 'run "kubelab up --nodes 1 --etcd 1 --apiservers 1" for a smaller lab';
-  const problem = 'a default lab uses 1.2 GB before any pod runs';
+  const problem = 'a default lab uses about 700 MB before any pod runs';
   if (memoryBytes >= MEMORY_GOOD_BYTES) {
     const isShort = availableBytes !== undefined && availableBytes < MEMORY_MIN_BYTES;
     return isShort
