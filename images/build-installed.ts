@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve, sep } from 'node:path';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { baseImage } from './base.ts';
 import { buildImage } from './docker-build.ts';
@@ -24,7 +25,7 @@ try {
   const base = process.env['NODE_BASE'] || (await baseImage((line) => process.stdout.write(`${line}\n`)));
   if (!(await buildImage(context, { dockerfile: 'Dockerfile', image, base }))) process.exitCode = 1;
 } catch (error) {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`${errorMessage(error)}\n`);
   process.exitCode = 1;
 } finally {
   await rm(context, { recursive: true, force: true });

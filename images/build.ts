@@ -1,5 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 import { baseImage } from './base.ts';
@@ -29,7 +30,7 @@ try {
     await removeSuperseded(base);
   } else process.exitCode = 1;
 } catch (error) {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`${errorMessage(error)}\n`);
   process.exitCode = 1;
 }
 

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { isStatus } from '@kubelab/api';
+import { isConditionTrue } from '@kubelab/api/conditions';
 import { createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
 import { must, realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { conditionOf, type Condition } from '@kubelab/inspect/objects';
+import type { Condition } from '@kubelab/inspect/objects';
 import {
   diagnose,
   findKind,
@@ -38,7 +39,7 @@ interface Seen {
   readonly status?: { readonly conditions?: readonly Condition[]; readonly [field: string]: unknown };
 }
 
-const holds = (type: string) => (object: Seen) => conditionOf(object, type)?.status === 'True';
+const holds = (type: string) => (object: Seen) => isConditionTrue(object.status?.conditions, type);
 const isAvailable = ({ spec, status }: Seen) => status?.['availableReplicas'] === spec?.['replicas'];
 const hasAddress = ({ status }: Seen) => JSON.stringify(status).includes('"ingress"');
 /** What the cluster itself must show after the fix, so that `why` is not the only judge of its own advice. */

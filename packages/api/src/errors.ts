@@ -2,6 +2,7 @@
  * The errors of the API: one class `ApiError`, which contains the `Status` object that clients get. Reasons, codes, messages and details
  * are upstream's (`k8s.io/apimachinery/pkg/api/errors`).
  */
+import { errorMessage } from '@kubelab/component-base/errors';
 import { type FieldError, fieldErrorBody, fieldErrorsMessage } from './field-errors.ts';
 
 /** The reason that an answer has if it names none. */
@@ -262,7 +263,7 @@ export const errors = {
   },
 
   internalError(err: unknown): ApiError {
-    const text = err instanceof Error ? err.message : String(err);
+    const text = errorMessage(err);
     return failure(500, 'InternalError', `Internal error occurred: ${text}`, { causes: [{ message: text }] });
   },
 

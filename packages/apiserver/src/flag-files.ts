@@ -20,7 +20,7 @@ export function ofFlag<T>(flag: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new Error(`--${flag}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+    throw new Error(`--${flag}: ${errorMessage(error)}`, { cause: error });
   }
 }
 

@@ -1,37 +1,18 @@
+import { parseDurationNanos } from '@kubelab/component-base/duration';
 import { EvaluationError } from './errors.ts';
 import { Duration, Timestamp } from './values.ts';
 
 const NANOS_PER_SECOND = 1_000_000_000n;
-const UNIT_NANOS: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1000n,
-  µs: 1000n,
-  μs: 1000n,
-  ms: 1_000_000n,
-  s: NANOS_PER_SECOND,
-  m: 60n * NANOS_PER_SECOND,
-  h: 3600n * NANOS_PER_SECOND,
-};
 /** Timestamps are limited to the years 1 to 9999. */
 const TIMESTAMP_SECONDS_MIN = -62_135_596_800n;
 const TIMESTAMP_SECONDS_MAX = 253_402_300_799n;
 
 /** Parses `1h30m` or `-1.5s`, like Go's time.ParseDuration. */
 export function parseDuration(text: string): Duration {
-  const invalid = (): EvaluationError => new EvaluationError(`time: invalid duration "${text}"`);
-  const [, sign, rest = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
-  if (rest === '0') return new Duration(0n);
-  if (!/^(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(rest)) throw invalid();
-  let nanos = 0n;
-  for (const [, whole = '', fraction = '', unit = ''] of rest.matchAll(
-    /(\d*)\.?(\d*)(ns|us|µs|μs|ms|s|m|h)/g,
-  )) {
-    const size = UNIT_NANOS[unit] ?? 0n;
-    nanos += BigInt(whole === '' ? 0 : whole) * size;
-    if (fraction !== '') nanos += (BigInt(fraction) * size) / 10n ** BigInt(fraction.length);
-  }
-  if (nanos >= 1n << 63n) throw invalid();
-  return new Duration(sign === '-' ? -nanos : nanos);
+  const nanos = parseDurationNanos(text);
+  if (nanos === undefined || nanos >= 1n << 63n || -nanos >= 1n << 63n)
+    throw new EvaluationError(`time: invalid duration "${text}"`);
+  return new Duration(nanos);
 }
 
 /** Formats a duration in seconds with the necessary decimals: `5400s`. */

@@ -1,7 +1,7 @@
 import { flushCompileCache } from 'node:module';
 import { followCutFile } from './cut-off.ts';
+import { errorMessage } from './errors.ts';
 import { type FlagSpecs, UsageError } from './flags.ts';
-import { errorMessage } from './log.ts';
 import { type ComponentOptions, prepareMember } from './member.ts';
 import { freeCompilationsEarly, isTuned } from './tuning.ts';
 

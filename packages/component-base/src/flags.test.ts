@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { helpText, nearest, parseDuration, parseFlags, UsageError } from './flags.ts';
+import { parseDuration } from './duration.ts';
+import { helpText, nearest, parseFlags, UsageError } from './flags.ts';
 
 const specs = {
   name: { type: 'string', default: 'lab', description: 'name' },

@@ -1,13 +1,17 @@
 /**
- * Flags as upstream writes them: `--name=value`, `--name value`, `--bool`, `--bool=false`.
+ * Parses flags in upstream's syntax: `--name=value`, `--name value`, `--bool`, `--bool=false`.
  * Precedence: flag > environment (`KUBELAB_<COMPONENT>_<NAME>`) > `--config` file (same keys) > default.
  * An unknown name is a usage error.
  */
+import { parseDuration } from './duration.ts';
+
 export type FlagType = 'string' | 'number' | 'boolean' | 'duration' | 'list';
 
 export interface FlagSpec {
   readonly type: FlagType;
   readonly description: string;
+  /** The one-letter form, without the dash. Only `parseCommandLine` accepts it. */
+  readonly short?: string;
   readonly default?: FlagValue | undefined;
   /** The process does not start without this flag. */
   readonly required?: boolean;
@@ -59,7 +63,95 @@ export interface ParseInput {
 }
 
 export function parseFlags<const S extends FlagSpecs>(specs: S, input: ParseInput): Flags<S> {
-  const given = readArgv(specs, input.argv);
+  const given: GivenFlags = new Map();
+  const rest = [...input.argv];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    if (!word.startsWith('--')) throw new UsageError(`unexpected argument "${word}"`);
+    addFlag(specs, given, longFlag(word), rest);
+  }
+  return resolveFlags(specs, given, input);
+}
+
+/** One occurrence of a flag. `value` is set if it is part of the same word, and `typed` names the flag in error messages. */
+export interface FlagWord {
+  readonly name: string;
+  readonly value?: string | undefined;
+  readonly typed: string;
+}
+
+export interface CommandLineSyntax {
+  /** Reads a word that starts with a single dash. The default follows pflag, the flag library of kubectl, kind and etcdutl. */
+  readonly shortFlags?: (specs: FlagSpecs, word: string) => Iterable<FlagWord>;
+  /** Whether booleans may also be written as `1`, `T`, `False` and so on. */
+  readonly hasGoBooleans?: boolean;
+}
+
+/** Parses a command line in which flags and positional arguments (`words`) can come in any order. `--` ends the flags. */
+export function parseCommandLine<const S extends FlagSpecs>(
+  specs: S,
+  argv: readonly string[],
+  { shortFlags = pflagShorthands, hasGoBooleans = false }: CommandLineSyntax = {},
+): { flags: Flags<S>; words: string[] } {
+  const given: GivenFlags = new Map();
+  const words: string[] = [];
+  const rest = [...argv];
+  for (let word = rest.shift(); word !== undefined && word !== '--'; word = rest.shift()) {
+    if (!word.startsWith('-') || word === '-') words.push(word);
+    else
+      for (const flag of word.startsWith('--') ? [longFlag(word)] : shortFlags(specs, word)) {
+        const isGoBoolean = hasGoBooleans && specs[flag.name]?.type === 'boolean';
+        const value = isGoBoolean ? parseGoBoolean(flag.value ?? '')?.toString() : undefined;
+        addFlag(specs, given, { ...flag, value: value ?? flag.value }, rest);
+      }
+  }
+  return { flags: resolveFlags(specs, given, {}), words: [...words, ...rest] };
+}
+
+/** Parses a boolean like Go's `strconv.ParseBool`. Returns undefined if the text is invalid. */
+export function parseGoBoolean(text: string): boolean | undefined {
+  if (/^(1|t|T|true|True|TRUE)$/.test(text)) return true;
+  return /^(0|f|F|false|False|FALSE)$/.test(text) ? false : undefined;
+}
+
+/** The values of each flag on the command line, in order. */
+type GivenFlags = Map<string, string[]>;
+
+function longFlag(word: string): FlagWord {
+  const [, name = '', value] = /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+  return { name, value, typed: `--${name}` };
+}
+
+/** The flags in a word such as `-qA`, `-ndev` or `-n=dev`. */
+function* pflagShorthands(specs: FlagSpecs, word: string): Generator<FlagWord> {
+  for (let at = 1; at < word.length; at++) {
+    const typed = `'${word[at]}' in -${word.slice(at)}`;
+    const [name, spec] = Object.entries(specs).find(([, { short }]) => short === word[at]) ?? [];
+    if (name === undefined) throw new UsageError(`unknown shorthand flag: ${typed}`);
+    const after = word.slice(at + 1);
+    const hasValue = after.startsWith('=') || (after !== '' && spec?.type !== 'boolean');
+    yield { name, value: hasValue ? after.replace(/^=/, '') : undefined, typed };
+    if (hasValue) return;
+  }
+}
+
+/** Records a flag. If it still needs a value, the next word is removed from `rest`. */
+function addFlag(
+  specs: FlagSpecs,
+  given: GivenFlags,
+  { name, value, typed }: FlagWord,
+  rest: string[],
+): void {
+  const { type } = requireKnown(specs, name);
+  const text = value ?? (type === 'boolean' ? 'true' : rest.shift());
+  if (text === undefined) throw new UsageError(`flag needs an argument: ${typed}`);
+  given.set(name, [...(given.get(name) ?? []), text]);
+}
+
+function resolveFlags<S extends FlagSpecs>(
+  specs: S,
+  given: GivenFlags,
+  input: Omit<ParseInput, 'argv'>,
+): Flags<S> {
   const values: Record<string, FlagValue | undefined> = {};
   for (const key of Object.keys(input.file ?? {})) requireKnown(specs, key);
   for (const [name, spec] of Object.entries(specs)) {
@@ -74,22 +166,6 @@ export function parseFlags<const S extends FlagSpecs>(specs: S, input: ParseInpu
   }
   // Every name of `specs` was converted by its own type just above.
   return values as Flags<S>;
-}
-
-function readArgv(specs: FlagSpecs, argv: readonly string[]): Map<string, string[]> {
-  const given = new Map<string, string[]>();
-  for (let i = 0; i < argv.length; i++) {
-    const arg = argv[i] ?? '';
-    if (!arg.startsWith('--')) throw new UsageError(`unexpected argument "${arg}"`);
-    const equals = arg.indexOf('=');
-    const name = equals < 0 ? arg.slice(2) : arg.slice(2, equals);
-    const spec = requireKnown(specs, name);
-    let text = equals < 0 ? undefined : arg.slice(equals + 1);
-    text ??= spec.type === 'boolean' ? 'true' : argv[++i];
-    if (text === undefined) throw new UsageError(`flag needs an argument: --${name}`);
-    given.set(name, [...(given.get(name) ?? []), text]);
-  }
-  return given;
 }
 
 function requireKnown(specs: FlagSpecs, name: string): FlagSpec {
@@ -129,27 +205,6 @@ function convert(name: string, spec: FlagSpec, texts: readonly string[]): FlagVa
       return ms;
     }
   }
-}
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
-
-/** Go's duration syntax (`1m30s`, `250ms`, `0`) in milliseconds; undefined when it is none. */
-export function parseDuration(text: string): number | undefined {
-  if (text === '0') return 0;
-  if (!/^[+-]?((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+$/.test(text)) return undefined;
-  let total = 0;
-  for (const [, amount, unit] of text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)) {
-    total += Number(amount) * (UNIT_MS[unit ?? ''] ?? 0);
-  }
-  return text.startsWith('-') ? -total : total;
 }
 
 /** The closest of the known names within two edits, for "did you mean". */

@@ -1,9 +1,10 @@
 export * from './assert.ts';
-export { attempt } from './attempt.ts';
 export { ChurnMap } from './churn-map.ts';
 export * from './clock.ts';
 export * from './component.ts';
 export * from './disk.ts';
+export * from './duration.ts';
+export * from './errors.ts';
 export * from './flags.ts';
 export { HealthMetrics, runHealthChecks } from './health.ts';
 export { listen } from './listen.ts';

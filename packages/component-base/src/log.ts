@@ -132,8 +132,3 @@ export class Secret {
     return '***';
   }
 }
-
-/** The message of whatever was thrown. */
-export function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

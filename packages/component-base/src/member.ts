@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import type { Clock } from './clock.ts';
+import { errorMessage } from './errors.ts';
 import { type Flags, type FlagSpecs, helpText, parseFlags, UsageError } from './flags.ts';
-import { createLogger, errorMessage, type LogFields, type Logger } from './log.ts';
+import { createLogger, type LogFields, type Logger } from './log.ts';
 import type { Random } from './random.ts';
 import { realClock } from './real-clock.ts';
 import { realRandom } from './real-random.ts';

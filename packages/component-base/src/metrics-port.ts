@@ -3,10 +3,11 @@ import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from 'node:https';
 import { createServer, type Socket } from 'node:net';
+import { errorMessage } from './errors.ts';
 import type { Flags, FlagSpecs } from './flags.ts';
 import { IDLE_CONNECTION } from './http.ts';
 import { listen } from './listen.ts';
-import { errorMessage, type Logger } from './log.ts';
+import type { Logger } from './log.ts';
 import { type MetricFamily, METRICS_CONTENT_TYPE, metricsText, processMetrics } from './metrics-text.ts';
 
 export const metricsPortFlags = {

@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs';
-import { attempt } from './attempt.ts';
+import { attempt } from './errors.ts';
 
 const TEXT_BYTES_MAX = 16 << 20;
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import { isConditionTrue, Node, ServiceAccount } from '@kubelab/api';
+import { isNodeReady, Node, ServiceAccount } from '@kubelab/api';
 import type { FLAGS } from '@kubelab/apiserver/flags';
 import { servingFiles } from '@kubelab/apiserver/member';
 import { createClient, loadKubeconfig } from '@kubelab/client';
@@ -87,8 +87,7 @@ async function untilWorking(context: Context, { server, nodes, credentials }: Cl
   const kubeconfig = await credentials.kubeconfig('kubelab-envtest', server);
   const client = createClient(await loadKubeconfig(kubeconfig, { userAgent: 'kubelab-envtest' }), context);
   const takesPods = (node: Node) =>
-    isConditionTrue(node.status?.conditions, 'Ready') &&
-    !(node.spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/not-ready');
+    isNodeReady(node) && !(node.spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/not-ready');
   const isWorking = async () => {
     if ((await client.list(ServiceAccount, { namespace: 'default' })).items.length === 0) return false;
     const ready = (await client.list(Node)).items.filter(takesPods).map(({ metadata }) => metadata.name);

@@ -1,4 +1,5 @@
 import type { NodeAffinity } from '@kubelab/api';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { type ProfileConfig, type Shape, unknownFields } from './configuration.ts';
 import type { FilterPlugin, PreemptionSearch, ScorePlugin } from './core/framework.ts';
 import type { DefaultConstraint } from './core/topology-spread.ts';
@@ -119,7 +120,7 @@ export function configuredPlugins({ pluginConfig = [] }: ProfileConfig): Map<str
     try {
       configured.set(name, kind.make?.(own) ?? {});
     } catch (error) {
-      throw new Error(`pluginConfig: ${name}: ${(error as Error).message}`, { cause: error });
+      throw new Error(`pluginConfig: ${name}: ${errorMessage(error)}`, { cause: error });
     }
   }
   return configured;

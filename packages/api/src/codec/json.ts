@@ -1,4 +1,5 @@
 /** Parses JSON with two checks that JSON.parse lacks: duplicate fields, and nesting that would exhaust the stack. */
+import { errorMessage } from '@kubelab/component-base/errors';
 import { DecodeError } from '../schema/decode-error.ts';
 
 /** Limit for nested objects and arrays. API objects stay below 30. */
@@ -20,7 +21,7 @@ export function parseJson(text: string): Parsed {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw new DecodeError(`json parse error: ${error instanceof Error ? error.message : String(error)}`);
+    throw new DecodeError(`json parse error: ${errorMessage(error)}`);
   }
   // JSON.parse keeps only one of two equal keys. Comparing the numbers of keys is cheap, so duplicates are only searched for if these
   // differ.

@@ -3,7 +3,7 @@
  * numbers.
  */
 import { createRequire } from 'node:module';
-import { assert } from '@kubelab/component-base';
+import { assert, errorMessage } from '@kubelab/component-base';
 import type * as Yaml from 'yaml';
 import { DecodeError } from '../schema/decode-error.ts';
 import { NESTING_MAX, type Parsed } from './json.ts';
@@ -91,6 +91,6 @@ function withoutTimes(tags: Yaml.Tags): Yaml.Tags {
 }
 
 function yamlError(error: unknown): DecodeError {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return new DecodeError(`error converting YAML to JSON: yaml: ${message.split('\n')[0] ?? ''}`);
 }

@@ -1,4 +1,5 @@
 /** The client side of discovery. It does no I/O of its own and has no runtime imports, so it also runs in a browser. */
+import { errorMessage } from '@kubelab/component-base/errors';
 import type { APIGroupList, APIResourceList } from '../generated/types.ts';
 import type { ResourceType } from '../meta.ts';
 
@@ -80,6 +81,6 @@ async function readGroupVersion(
           .map((other) => other.name.slice(name.length + 1)),
       }));
   } catch (error) {
-    return { groupVersion: apiVersion, message: error instanceof Error ? error.message : String(error) };
+    return { groupVersion: apiVersion, message: errorMessage(error) };
   }
 }

@@ -1,20 +1,31 @@
 /** Status conditions: one entry for each type. The transition time only changes together with the status. */
 
-interface ConditionLike {
+interface ConditionStatus {
   readonly type: string;
   readonly status: string;
+}
+
+export interface WithConditions {
+  readonly status?: { readonly conditions?: readonly ConditionStatus[] | undefined } | undefined;
+}
+
+interface ConditionLike extends ConditionStatus {
   readonly lastTransitionTime?: string | undefined;
 }
 
-export function getCondition<C extends ConditionLike>(
+export function getCondition<C extends { readonly type: string }>(
   list: readonly C[] | undefined,
   type: string,
 ): C | undefined {
   return list?.find((condition) => condition.type === type);
 }
 
-export function isConditionTrue(list: readonly ConditionLike[] | undefined, type: string): boolean {
+export function isConditionTrue(list: readonly ConditionStatus[] | undefined, type: string): boolean {
   return getCondition(list, type)?.status === 'True';
+}
+
+export function isNodeReady(node: WithConditions | undefined): boolean {
+  return isConditionTrue(node?.status?.conditions, 'Ready');
 }
 
 /** Whether a node with these conditions is NotReady only because its container runtime has no CNI plugin. */

@@ -2,6 +2,7 @@
  * Parses cron schedules like the standard parser of `robfig/cron`, and finds times like its `Next`: five fields, a word such as `@daily`,
  * or `@every <duration>`. Used by both validation and the CronJob controller.
  */
+import { parseDuration } from '@kubelab/component-base/duration';
 
 export interface CronSchedule {
   /** The first scheduled time after `ms`; undefined if there is none within five years. */
@@ -36,16 +37,7 @@ const WORDS: Readonly<Record<string, string>> = {
   '@midnight': '0 0 * * *',
   '@hourly': '0 * * * *',
 };
-const EVERY = /^@every ((?:\d+(?:\.\d+)?(?:h|m|s|ms|us|µs|ns))+)$/;
-const UNIT_MS: Readonly<Record<string, number>> = {
-  h: 3_600_000,
-  m: 60_000,
-  s: 1_000,
-  ms: 1,
-  us: 1e-3,
-  µs: 1e-3,
-  ns: 1e-6,
-};
+const EVERY = /^@every (\d.*[hms])$/;
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60_000;
@@ -56,8 +48,8 @@ const YEARS_MAX = 5;
 /** Throws `CronError` for an invalid schedule and `RangeError` for an unknown time zone. */
 export function parseCron(schedule: string, timeZone = 'Etc/UTC'): CronSchedule {
   if (schedule.startsWith('@')) {
-    const every = EVERY.exec(schedule)?.[1];
-    if (every !== undefined) return everySchedule(durationMs(every));
+    const everyMs = parseDuration(EVERY.exec(schedule)?.[1] ?? '');
+    if (everyMs !== undefined) return everySchedule(everyMs);
     const fields = WORDS[schedule];
     if (fields === undefined) throw new CronError(`unrecognized descriptor: ${schedule}`);
     return parseCron(fields, timeZone);
@@ -121,13 +113,6 @@ function integer(text: string): number {
   throw new CronError(
     `failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`,
   );
-}
-
-function durationMs(text: string): number {
-  let ms = 0;
-  for (const [, count, unit = ''] of text.matchAll(/(\d+(?:\.\d+)?)(h|ms|us|µs|ns|m|s)/g))
-    ms += Number(count) * (UNIT_MS[unit] ?? 0);
-  return ms;
 }
 
 function everySchedule(ms: number): CronSchedule {

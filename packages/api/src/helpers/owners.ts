@@ -12,7 +12,9 @@ interface Owner {
 }
 
 /** The owner that controls the object; undefined if there is none. */
-export function controllerOf(object: Owned): DeepReadonly<OwnerReference> | undefined {
+export function controllerOf<R extends { readonly controller?: boolean | undefined }>(object: {
+  readonly metadata: { readonly ownerReferences?: readonly R[] | undefined };
+}): R | undefined {
   return object.metadata.ownerReferences?.find((owner) => owner.controller === true);
 }
 

@@ -1,14 +1,14 @@
 /** Frequently used functions about pods. */
 import type { Pod } from '../generated/types.ts';
-import { getCondition, isConditionTrue } from './conditions.ts';
+import { getCondition, isConditionTrue, type WithConditions } from './conditions.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 
 type AnyPod = DeepReadonly<Pod>;
 
 export function isTerminating(object: {
-  readonly metadata: { readonly deletionTimestamp?: string | undefined };
+  readonly metadata: { readonly deletionTimestamp?: string | null | undefined };
 }): boolean {
-  return object.metadata.deletionTimestamp !== undefined;
+  return (object.metadata.deletionTimestamp ?? null) !== null;
 }
 
 /** Whether its containers have ended for good. */
@@ -21,8 +21,8 @@ export function isPodActive(pod: AnyPod): boolean {
   return !isPodTerminal(pod) && !isTerminating(pod);
 }
 
-export function isPodReady(pod: AnyPod): boolean {
-  return isConditionTrue(pod.status?.conditions, 'Ready');
+export function isPodReady(pod: WithConditions | undefined): boolean {
+  return isConditionTrue(pod?.status?.conditions, 'Ready');
 }
 
 /** Whether the pod has been ready for at least `minReadySeconds`. */
@@ -46,8 +46,10 @@ export const MEMBERS_SCHEDULER = 'kubelab-members';
  * Whether the pod represents a process of the lab, such as an API server or a node's kube-proxy. It has no containers. What keeps the
  * process running also writes the pod's status, so kubelets and controllers leave the pod alone.
  */
-export function isMemberPod(pod: AnyPod): boolean {
-  return pod.spec.schedulerName === MEMBERS_SCHEDULER;
+export function isMemberPod(pod: {
+  readonly spec?: { readonly schedulerName?: string | undefined } | undefined;
+}): boolean {
+  return pod.spec?.schedulerName === MEMBERS_SCHEDULER;
 }
 
 /** Whether the pod represents a static pod, which is defined by a file on the node. */

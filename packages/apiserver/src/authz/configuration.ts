@@ -10,6 +10,7 @@ import {
   withPaths,
 } from '@kubelab/api';
 import { DYN, Environment } from '@kubelab/cel';
+import { parseDuration } from '@kubelab/component-base';
 import { expressionProblems } from '../expression-problems.ts';
 import { parse } from '../parse-yaml.ts';
 import { remoteOf } from '../authn/json-client.ts';
@@ -64,7 +65,6 @@ const SHAPE: Shape = {
     },
   ],
 };
-const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 const TIMEOUT_MS_MAX = 30_000;
 const CONDITIONS_MAX = 64;
 const REQUEST = new Environment({ variables: { request: DYN } });
@@ -89,14 +89,14 @@ export function authorizersOf(text: string, readFile: (path: string) => Buffer):
     if (type !== 'Webhook') return { type: type as Exclude<AuthorizationMode, 'Webhook'> };
     const { connectionInfo, failurePolicy, matchConditions = [] } = webhook;
     const ttlMs = (isCached: boolean | undefined, text: string) =>
-      isCached === false ? 0 : (durationMs(text) ?? 0);
+      isCached === false ? 0 : (parseDuration(text) ?? 0);
     return {
       type,
       webhook: {
         name,
         remote: remoteOf(readFile(connectionInfo?.kubeConfigFile ?? '').toString(), readFile),
         version: reviewVersionOf(webhook.subjectAccessReviewVersion),
-        timeoutMs: durationMs(webhook.timeout ?? '3s') ?? 0,
+        timeoutMs: parseDuration(webhook.timeout ?? '3s') ?? 0,
         authorizedTtlMs: ttlMs(webhook.cacheAuthorizedRequests, webhook.authorizedTTL ?? '5m'),
         unauthorizedTtlMs: ttlMs(webhook.cacheUnauthorizedRequests, webhook.unauthorizedTTL ?? '30s'),
         failurePolicy: failurePolicy === 'Deny' ? 'Deny' : 'NoOpinion',
@@ -135,11 +135,11 @@ function* entryProblems(entries: readonly Entry[]): Iterable<FieldError> {
 /** Fields that upstream requires may be left out here where they have an obvious value. */
 function* webhookProblems(webhook: WebhookFields, at: string): Iterable<FieldError> {
   const { timeout = '3s', connectionInfo, failurePolicy, matchConditions = [] } = webhook;
-  const timeoutMs = durationMs(timeout);
-  if (timeoutMs === undefined || timeoutMs === 0 || timeoutMs > TIMEOUT_MS_MAX)
+  const timeoutMs = parseDuration(timeout);
+  if (timeoutMs === undefined || timeoutMs <= 0 || timeoutMs > TIMEOUT_MS_MAX)
     yield invalid(`${at}.timeout`, timeout, 'must be > 0s and <= 30s');
   for (const field of ['authorizedTTL', 'unauthorizedTTL'] as const)
-    if (webhook[field] !== undefined && !durationMs(webhook[field]))
+    if (webhook[field] !== undefined && (parseDuration(webhook[field]) ?? 0) <= 0)
       yield invalid(`${at}.${field}`, webhook[field], 'must be > 0s');
   const versions = {
     subjectAccessReviewVersion: ['v1', 'v1beta1'],
@@ -168,11 +168,4 @@ function* webhookProblems(webhook: WebhookFields, at: string): Iterable<FieldErr
     else yield* expressionProblems(expression, field, REQUEST, 'bool');
     seen.add(expression);
   }
-}
-
-/** `1m30s`; undefined if the text is no duration. */
-function durationMs(text: string): number | undefined {
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];
-  if (parts.map(([whole]) => whole).join('') !== text || parts.length === 0) return undefined;
-  return parts.reduce((sum, [, count, unit = 's']) => sum + Number(count) * (UNITS_MS[unit] ?? 0), 0);
 }

@@ -1,4 +1,5 @@
 import { errors, Lease } from '@kubelab/api';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { CacheEntry } from '../cache/entry.ts';
 import type { Outcome } from '../core/messages.ts';
 import type { Call } from '../registry/call.ts';
@@ -30,7 +31,7 @@ export function componentStatusHandlers(deps: {
       await objects.upToDate();
       return { isHealthy: true, message: 'ok' };
     } catch (error) {
-      return { isHealthy: false, message: error instanceof Error ? error.message : String(error) };
+      return { isHealthy: false, message: errorMessage(error) };
     }
   }
 

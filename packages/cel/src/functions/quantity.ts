@@ -1,4 +1,5 @@
 import { isQuantity, parseQuantity } from '@kubelab/api';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { EvaluationError } from '../errors.ts';
 import { opaque } from '../types.ts';
 import { compareValues, Opaque } from '../values.ts';
@@ -23,7 +24,7 @@ function parse(text: string): Quantity {
   try {
     return new Quantity(parseQuantity(text).nanos);
   } catch (err) {
-    throw new EvaluationError(err instanceof Error ? err.message : String(err));
+    throw new EvaluationError(errorMessage(err));
   }
 }
 

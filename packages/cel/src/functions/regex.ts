@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module';
+import { errorMessage } from '@kubelab/component-base/errors';
 import type { RE2JS } from 're2js';
 import { EvaluationError } from '../errors.ts';
 import { declareMember, type Overload } from './declare.ts';
@@ -24,7 +25,7 @@ function compile(pattern: string): RE2JS {
   try {
     return compilePattern(pattern);
   } catch (err) {
-    throw new EvaluationError(err instanceof Error ? err.message : String(err));
+    throw new EvaluationError(errorMessage(err));
   }
 }
 

@@ -1,9 +1,10 @@
 import {
+  type Flags,
   type FlagSpec,
   type FlagSpecs,
-  type Flags,
+  type FlagWord,
   helpText,
-  parseFlags,
+  parseCommandLine,
   UsageError,
 } from '@kubelab/component-base';
 import { FILES, labs, type Suggestions } from '../completion/suggestions.ts';
@@ -27,9 +28,7 @@ export interface Syntax {
 export type CommandTable = Readonly<Record<string, { readonly summary: string; load(): Promise<Command> }>>;
 
 /** `suggest` is what the shell offers as the flag's value. The default for a string is file names. */
-export type CommandFlags = Readonly<
-  Record<string, FlagSpec & { readonly suggest?: Suggestions; readonly short?: string }>
->;
+export type CommandFlags = Readonly<Record<string, FlagSpec & { readonly suggest?: Suggestions }>>;
 
 export interface CommandSpec<S extends CommandFlags> {
   /** `kill <member>` */
@@ -81,9 +80,9 @@ export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>
         process.stdout.write(helpText(`kubelab ${spec.usage}`, spec.summary, specs));
         return 0;
       }
-      const { flagWords, words } = splitWords(specs, own);
       // Flags are parsed first, because a misspelt flag explains a surplus word better than the number of words does.
-      const flags = parseFlags(specs, { argv: flagWords });
+      const { flags, words } = parseCommandLine(specs, own, { shortFlags });
+      if (words.includes('-')) throw new UsageError('unexpected argument "-"');
       if (words.length < least || words.length > most)
         throw new UsageError(wrongCount(words, most), `kubelab ${spec.usage}`);
       return spec.run({ flags, words, rest: separator < 0 ? [] : argv.slice(separator + 1) });
@@ -95,34 +94,17 @@ function wrongCount(words: readonly string[], most: number): string {
   return words.length > most ? `unexpected argument "${words[most]}"` : 'an argument is missing';
 }
 
-/** Expands `-n`, `-nshop` and `-n=shop`, as kubectl does. Other words stay as they are. */
-function longForm(specs: FlagSpecs, word: string): string {
+/** Reads `-n`, `-nshop` and `-n=shop`, as kubectl does. */
+function shortFlags(specs: FlagSpecs, word: string): FlagWord[] {
   const [, short, equals, value = ''] = /^(-[a-zA-Z])(=?)(.*)$/s.exec(word) ?? [];
-  if (short === undefined) return word;
+  if (short === undefined) throw new UsageError(`unexpected argument "${word}"`);
   // A word such as `-name` is a long flag with one dash, not `-n ame`.
-  const [typed = ''] = word.slice(1).split('=');
-  if (Object.hasOwn(specs, typed))
-    throw new UsageError(`unknown flag: -${typed}`, `did you mean --${typed}?`);
-  const long = SHORT[short] ?? '';
-  const spec = specs[long.slice(2)];
-  if (word === short && spec !== undefined) return long;
-  if (spec !== undefined && (spec.type !== 'boolean' || equals === '=')) return `${long}=${value}`;
+  const [long = ''] = word.slice(1).split('=');
+  if (Object.hasOwn(specs, long)) throw new UsageError(`unknown flag: -${long}`, `did you mean --${long}?`);
+  const typed = SHORT[short] ?? '';
+  const name = typed.slice(2);
+  const spec = specs[name];
+  if (word === short && spec !== undefined) return [{ name, typed }];
+  if (spec !== undefined && (spec.type !== 'boolean' || equals === '=')) return [{ name, value, typed }];
   throw new UsageError(`unknown flag: ${word}`, 'use --help to list the flags of this command');
-}
-
-/** Separates flags and their values from the other words. */
-function splitWords(specs: FlagSpecs, argv: readonly string[]): { flagWords: string[]; words: string[] } {
-  const flagWords: string[] = [];
-  const words: string[] = [];
-  for (let i = 0; i < argv.length; i++) {
-    const word = longForm(specs, argv[i] ?? '');
-    if (!word.startsWith('-')) {
-      words.push(word);
-      continue;
-    }
-    flagWords.push(word);
-    const spec = specs[word.replace(/^--/, '')];
-    if (spec !== undefined && spec.type !== 'boolean' && i + 1 < argv.length) flagWords.push(argv[++i] ?? '');
-  }
-  return { flagWords, words };
 }

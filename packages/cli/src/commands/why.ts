@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import type { Pod } from '@kubelab/api';
+import { isMemberPod } from '@kubelab/api/pods';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
-import { isMemberPod } from '@kubelab/inspect/objects';
 import { askPlacement, type PlacementTable, renderPlacement } from '@kubelab/inspect/placement';
 import {
   type Diagnosis,

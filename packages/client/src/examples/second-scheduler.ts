@@ -1,5 +1,5 @@
 /** An example of a custom scheduler: pods with `schedulerName: mine` are bound to the ready node with the fewest pods. */
-import { isConditionTrue, isPodActive, Node, objectKey, Pod } from '@kubelab/api';
+import { isNodeReady, isPodActive, Node, objectKey, Pod } from '@kubelab/api';
 import { createLogger, realClock, realRandom } from '@kubelab/component-base';
 import * as kube from '../index.ts'; // in other projects: '@kubelab/client'
 
@@ -29,9 +29,7 @@ export function secondScheduler({ client, informers, events }: kube.ControllerDe
       const count = (node: string) => [...places.values()].filter((place) => place === node).length;
       const [node] = nodes
         .list()
-        .filter(
-          ({ spec, status }) => spec.unschedulable !== true && isConditionTrue(status?.conditions, 'Ready'),
-        )
+        .filter((one) => one.spec.unschedulable !== true && isNodeReady(one))
         .map(({ metadata }) => metadata.name)
         .toSorted((a, b) => count(a) - count(b));
       if (node === undefined) return { requeueAfterMs: 1_000 };

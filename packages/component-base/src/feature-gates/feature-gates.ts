@@ -1,13 +1,11 @@
 import type { FlagSpec } from '../flags.ts';
+import { parseGoBoolean } from '../flags.ts';
 import type { MetricFamily } from '../metrics-text.ts';
 import { FEATURE_GAPS } from './feature-gaps.ts';
 import { type Feature, type FeatureSpec, KNOWN_FEATURES } from './known-features.ts';
 
 const SPECS: ReadonlyMap<string, FeatureSpec> = new Map(Object.entries(KNOWN_FEATURES));
 const STAGE_SWITCHES = { AllAlpha: 'ALPHA', AllBeta: 'BETA' } as const;
-/** As Go reads a boolean. */
-const TRUE = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
-const FALSE = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False']);
 
 /** An error for a setting that matches no gate. The message names it. */
 export class FeatureGateError extends Error {}
@@ -51,9 +49,9 @@ function readSetting(setting: string): readonly [name: string, isOn: boolean] {
     .split(/=(.*)/s, 2)
     .map((part) => part.trim());
   if (text === undefined) throw new FeatureGateError(`missing bool value for ${name}`);
-  if (!TRUE.has(text) && !FALSE.has(text))
+  const isOn = parseGoBoolean(text);
+  if (isOn === undefined)
     throw new FeatureGateError(`invalid value of ${name}=${text}, err: must be true or false`);
-  const isOn = TRUE.has(text);
   if (Object.hasOwn(STAGE_SWITCHES, name)) return [name, isOn];
   const spec = SPECS.get(name);
   if (spec === undefined) throw new FeatureGateError(`unrecognized feature gate: ${name}`);

@@ -1,5 +1,5 @@
 import type { ConfigMap, Endpoint, EndpointSubset, NewObject, Node, Service } from '@kubelab/api';
-import { isConditionTrue } from '@kubelab/api';
+import { isNodeReady } from '@kubelab/api/conditions';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 import { compareText } from '@kubelab/component-base/text';
 import type { Cached } from '../shared/objects.ts';
@@ -44,10 +44,7 @@ export function corefile(clusterDomain: string): NewObject<ConfigMap> {
 /** DNS-1: one endpoint for each Ready node, because the server on any other node may not answer. */
 export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 'IPv4'): Endpoint[] {
   return nodes
-    .filter(
-      (node) =>
-        isConditionTrue(node.status?.conditions, 'Ready') && node.metadata.deletionTimestamp === undefined,
-    )
+    .filter((node) => isNodeReady(node) && node.metadata.deletionTimestamp === undefined)
     .flatMap((node) => {
       const address = node.status?.addresses?.find(
         ({ type, address: one }) => type === 'InternalIP' && ipFamilyOf(one) === family,

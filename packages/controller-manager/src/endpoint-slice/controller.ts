@@ -9,7 +9,7 @@
  */
 import {
   EndpointSlice,
-  isConditionTrue,
+  isNodeReady,
   isStatus,
   newControllerRef,
   Node,
@@ -113,7 +113,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
     const factsOf = ({ metadata, status }: DeepReadonly<Node>) => [
       metadata.labels,
       status?.allocatable?.cpu,
-      isConditionTrue(status?.conditions, 'Ready'),
+      isNodeReady({ status }),
     ];
     const wakeHinted = () => {
       for (const service of services.list())

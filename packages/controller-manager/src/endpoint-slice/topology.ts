@@ -2,7 +2,7 @@
  * Hints for `service.kubernetes.io/topology-mode: Auto`: each zone gets endpoints in proportion to the CPU of its nodes, its own ones
  * first. Pure; upstream: `topologycache`.
  */
-import { amountOf, isConditionTrue, type Node } from '@kubelab/api';
+import { amountOf, isNodeReady, type Node } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
 /** The greatest excess of endpoints that a zone may get, relative to its fair share. */
@@ -29,7 +29,7 @@ export function zoneShares(nodes: readonly Cached<Node>[]): ReadonlyMap<string, 
   const cpu = new Map<string, number>();
   for (const { metadata, status } of nodes) {
     if (CONTROL_PLANE.some((label) => metadata.labels?.[label] !== undefined)) continue;
-    if (!isConditionTrue(status?.conditions, 'Ready')) continue;
+    if (!isNodeReady({ status })) continue;
     const zone = metadata.labels?.[ZONE] ?? '';
     const millis = amountOf('cpu', status?.allocatable?.cpu ?? '0');
     if (zone === '' || millis === 0) return undefined;

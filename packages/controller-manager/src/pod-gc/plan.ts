@@ -1,4 +1,4 @@
-import { isConditionTrue, isMemberPod, isPodTerminal, isTerminating, type Node } from '@kubelab/api';
+import { isMemberPod, isNodeReady, isPodTerminal, isTerminating, type Node } from '@kubelab/api';
 import { byCreation, type Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 
@@ -43,5 +43,5 @@ export function collectablePods({ pods, nodes, lostNodes, terminatedThreshold }:
 
 function isOutOfService(node: Cached<Node>): boolean {
   const isTainted = (node.spec.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
-  return isTainted && !isConditionTrue(node.status?.conditions, 'Ready');
+  return isTainted && !isNodeReady(node);
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { isMemberPod, type PodLike } from '@kubelab/inspect/objects';
+import { isMemberPod } from '@kubelab/api/pods';
+import type { PodLike } from '@kubelab/inspect/objects';
 import { layoutBoard } from './board-layout.ts';
 import { podState } from './pod-state.ts';
 import { summarize } from './summary.ts';

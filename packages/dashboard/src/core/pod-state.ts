@@ -1,4 +1,5 @@
-import { type ContainerStatusLike, isLeaving, isReady, type PodLike } from '@kubelab/inspect/objects';
+import { isPodReady, isTerminating } from '@kubelab/api/pods';
+import type { ContainerStatusLike, PodLike } from '@kubelab/inspect/objects';
 
 /** The state that decides the colour of a pod on the board. */
 export type PodTone = 'ready' | 'starting' | 'waiting' | 'failing' | 'leaving' | 'done';
@@ -14,14 +15,14 @@ const CALM_REASONS = new Set(['ContainerCreating', 'PodInitializing']);
 
 export function podState(pod: PodLike): PodState {
   const { phase = 'Pending', reason } = pod.status ?? {};
-  if (isLeaving(pod)) return { tone: 'leaving', word: 'Terminating' };
+  if (isTerminating(pod)) return { tone: 'leaving', word: 'Terminating' };
   if (phase === 'Succeeded') return { tone: 'done', word: 'Completed' };
   if (phase === 'Failed') return { tone: 'failing', word: reason ?? 'Failed' };
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   const trouble = statuses.map(troubleOf).find((word) => word !== undefined);
   if (trouble !== undefined) return { tone: 'failing', word: trouble };
   if (phase === 'Running') {
-    return isReady(pod)
+    return isPodReady(pod)
       ? { tone: 'ready', word: 'Running' }
       : { tone: 'starting', word: 'Running, not ready' };
   }

@@ -1,4 +1,6 @@
-import { isLeaving, isReady, type NodeLike, type PodLike } from '@kubelab/inspect/objects';
+import { isNodeReady } from '@kubelab/api/conditions';
+import { isTerminating } from '@kubelab/api/pods';
+import type { NodeLike, PodLike } from '@kubelab/inspect/objects';
 import { podState } from './pod-state.ts';
 
 /** The cluster's state in one or two sentences, shown at the top of the page. */
@@ -34,8 +36,8 @@ function plural(count: number, word: string): string {
 }
 
 export function summarize(nodes: readonly NodeLike[], pods: readonly PodLike[]): Summary {
-  const silent = nodes.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
-  const tones = pods.filter((pod) => !isLeaving(pod)).map((pod) => podState(pod).tone);
+  const silent = nodes.filter((node) => !isNodeReady(node)).map(({ metadata }) => metadata.name);
+  const tones = pods.filter((pod) => !isTerminating(pod)).map((pod) => podState(pod).tone);
   const count = (...wanted: string[]) => tones.filter((tone) => wanted.includes(tone)).length;
   const [ready, moving, failing] = [count('ready'), count('starting', 'waiting'), count('failing')];
   const parts = [

@@ -1,4 +1,5 @@
-import { controllerOf, type Meta, type PodLike } from '@kubelab/inspect/objects';
+import { controllerOf } from '@kubelab/api/owners';
+import type { Meta, PodLike } from '@kubelab/inspect/objects';
 import { podState } from './pod-state.ts';
 
 /** The workload to which a user would say that a pod belongs: the Deployment, not its ReplicaSet. */

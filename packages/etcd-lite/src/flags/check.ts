@@ -1,4 +1,4 @@
-import { type Flags, parseDuration } from '@kubelab/component-base';
+import { errorMessage, type Flags, parseDuration } from '@kubelab/component-base';
 import type { etcdFlags } from '../flags.ts';
 import { ConfigError } from './config-error.ts';
 import { checkBindUrls, checkHostUrls, requireUrl } from './urls.ts';
@@ -38,7 +38,7 @@ export function checkFlags(flags: EtcdFlags): void {
     if (!['basic', 'extensive'].includes(flags.metrics))
       throw new Error(`--metrics must be basic or extensive (set to "${flags.metrics}")`);
   } catch (error) {
-    throw new ConfigError((error as Error).message);
+    throw new ConfigError(errorMessage(error));
   }
 }
 
@@ -46,7 +46,7 @@ function checkInitialCluster(parts: readonly string[]): void {
   try {
     for (const part of parts) requireUrl(part.slice(part.indexOf('=') + 1));
   } catch (error) {
-    throw new Error(`error setting up initial cluster: ${(error as Error).message}`, { cause: error });
+    throw new Error(`error setting up initial cluster: ${errorMessage(error)}`, { cause: error });
   }
 }
 

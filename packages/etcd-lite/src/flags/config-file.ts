@@ -1,4 +1,5 @@
 import type { FlagSpec, FlagSpecs, Notice } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { canonical, type Given } from './go-flags.ts';
 import { ConfigError } from './config-error.ts';
 
@@ -43,7 +44,7 @@ export async function readConfigFile(
     if (document?.errors[0] !== undefined) throw document.errors[0];
     content = document?.toJS() ?? {};
   } catch (error) {
-    throw new ConfigError(`${path}: ${(error as Error).message}`);
+    throw new ConfigError(`${path}: ${errorMessage(error)}`);
   }
   if (content === null || typeof content !== 'object' || Array.isArray(content))
     throw new ConfigError(`${path}: expected keys and values`);
@@ -59,7 +60,7 @@ export async function readConfigFile(
     try {
       given.set(key, canonical(key, spec, textOf(spec, value)));
     } catch (error) {
-      throw new ConfigError(`${path}: ${key}: ${(error as Error).message}`);
+      throw new ConfigError(`${path}: ${key}: ${errorMessage(error)}`);
     }
   }
   return { given, notices };

@@ -1,4 +1,5 @@
 import type { FlagSpecs, Notice } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { canonical, type Given } from './go-flags.ts';
 import { ConfigError } from './config-error.ts';
 
@@ -36,7 +37,7 @@ export function readEnvironment(
     try {
       given.set(name, canonical(name, spec, text));
     } catch (error) {
-      throw new ConfigError(`invalid value "${text}" for ${variable}: ${(error as Error).message}`);
+      throw new ConfigError(`invalid value "${text}" for ${variable}: ${errorMessage(error)}`);
     }
     notices.push({
       level: 'info',

@@ -1,4 +1,12 @@
-import { type FlagSpec, type FlagSpecs, nearest, parseDuration, UsageError } from '@kubelab/component-base';
+import {
+  errorMessage,
+  type FlagSpec,
+  type FlagSpecs,
+  nearest,
+  parseDuration,
+  parseGoBoolean,
+  UsageError,
+} from '@kubelab/component-base';
 import { isUrlFlag, readUrls } from './urls.ts';
 
 /** The given flags by name. Each value is text in the form that `parseFlags` reads. */
@@ -17,8 +25,6 @@ const CHOICES: Readonly<Record<string, readonly string[]>> = {
   'discovery-fallback': ['proxy', 'exit'],
   proxy: ['off', 'readonly', 'on'],
 };
-const TRUE = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
-const FALSE = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False']);
 
 /**
  * Parses the command line as Go's `flag` does: `-name value` or `--name=value`, booleans only with `=`, and the last one counts if a flag
@@ -50,7 +56,7 @@ export function readCommandLine(specs: FlagSpecs, argv: readonly string[]): Give
     } catch (error) {
       const kind = spec.type === 'boolean' ? 'invalid boolean value' : 'invalid value';
       const joint = spec.type === 'boolean' ? `-${name}` : `flag -${name}`;
-      throw new UsageError(`${kind} "${text}" for ${joint}: ${(error as Error).message}`);
+      throw new UsageError(`${kind} "${text}" for ${joint}: ${errorMessage(error)}`);
     }
   }
   return given;
@@ -65,8 +71,8 @@ export function canonical(name: string, spec: FlagSpec, text: string): string {
   if (choices !== undefined && !choices.includes(text)) throw new Error('invalid value');
   switch (spec.type) {
     case 'boolean':
-      if (!TRUE.has(text) && !FALSE.has(text)) throw new Error('parse error');
-      return String(TRUE.has(text));
+      if (parseGoBoolean(text) === undefined) throw new Error('parse error');
+      return String(parseGoBoolean(text));
     case 'number': {
       if (!(SIGNED.has(name) ? /^[+-]?\d+$/ : /^\d+$/).test(text)) throw new Error('parse error');
       if (!Number.isSafeInteger(Number(text))) throw new Error('value out of range');

@@ -1,4 +1,11 @@
-import { type FlagSpecs, helpText, must, type Notice, parseFlags } from '@kubelab/component-base';
+import {
+  errorMessage,
+  type FlagSpecs,
+  helpText,
+  must,
+  type Notice,
+  parseFlags,
+} from '@kubelab/component-base';
 import { etcdFlags } from '../flags.ts';
 import { ALIASES, acceptedFlags, REFUSED } from './accepted.ts';
 import { checkFlags } from './check.ts';
@@ -100,7 +107,7 @@ async function fromFile(
   try {
     text = readFile(path);
   } catch (error) {
-    throw new ConfigError(`--config-file: ${(error as Error).message}`);
+    throw new ConfigError(`--config-file: ${errorMessage(error)}`);
   }
   const { given, notices } = await readConfigFile(ALL, path, text);
   const msg =

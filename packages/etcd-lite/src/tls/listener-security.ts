@@ -2,6 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import type { Logger } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { type ClientTls, isSecure, type ServerTls } from '@kubelab/rpc';
 import type { EtcdFlags } from '../flags/check.ts';
 import { ConfigError } from '../flags/config-error.ts';
@@ -102,7 +103,7 @@ function readable<T>(prefix: string, side: Side, read: () => T): T {
     return read();
   } catch (error) {
     const names = `--${prefix}cert-file, --${prefix}key-file, --${prefix}trusted-ca-file, --${side}-crl-file`;
-    throw new ConfigError(`${(error as Error).message} (one of ${names})`);
+    throw new ConfigError(`${errorMessage(error)} (one of ${names})`);
   }
 }
 

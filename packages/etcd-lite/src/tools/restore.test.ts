@@ -149,10 +149,9 @@ describe('arguments of tools', () => {
     usage: 'x',
     summary: 'does x',
     flags: {
-      out: { type: 'string', default: '', description: 'where to' },
+      out: { type: 'string', short: 'o', default: '', description: 'where to' },
       fast: { type: 'boolean', default: false, description: '' },
     },
-    short: { o: 'out' },
   } as const;
 
   test('flags stand anywhere, and take the next word unless they are booleans', () => {

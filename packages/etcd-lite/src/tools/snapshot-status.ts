@@ -7,14 +7,18 @@ const USAGE = {
   usage: 'snapshot-status <filename> [options]',
   summary: "Shows a snapshot's hash, revision, total keys, total size and schema version",
   flags: {
-    'write-out': { type: 'string', default: 'simple', description: 'output format: simple, json or table' },
+    'write-out': {
+      type: 'string',
+      short: 'w',
+      default: 'simple',
+      description: 'output format: simple, json or table',
+    },
     'skip-hash-check': {
       type: 'boolean',
       default: false,
       description: 'accept a snapshot without a checksum, such as a file copied from a data directory',
     },
   },
-  short: { w: 'write-out' },
 } as const;
 
 export async function snapshotStatusTool(argv: readonly string[]): Promise<void> {

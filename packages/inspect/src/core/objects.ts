@@ -46,11 +46,6 @@ export interface PodLike {
     | undefined;
 }
 
-/** Whether the pod represents a process of the lab. The board shows members separately and does not count them as workloads. */
-export function isMemberPod({ spec }: PodLike): boolean {
-  return spec?.schedulerName === 'kubelab-members';
-}
-
 export interface ContainerStatusLike {
   readonly name: string;
   readonly ready?: boolean | undefined;
@@ -87,26 +82,7 @@ export interface EndpointSliceLike {
     | undefined;
 }
 
-export function conditionOf(
-  object: { readonly status?: { readonly conditions?: readonly Condition[] | undefined } | undefined },
-  type: string,
-): Condition | undefined {
-  return object.status?.conditions?.find((condition) => condition.type === type);
-}
-
-export function isReady(object: Parameters<typeof conditionOf>[0]): boolean {
-  return conditionOf(object, 'Ready')?.status === 'True';
-}
-
-export function controllerOf({ metadata }: { readonly metadata: Meta }): OwnerReference | undefined {
-  return metadata.ownerReferences?.find(({ controller }) => controller === true);
-}
-
 /** Identifies an object among those of its kind. */
 export function keyOf({ metadata }: { readonly metadata: Meta }): string {
   return metadata.uid ?? `${metadata.namespace ?? ''}/${metadata.name}`;
-}
-
-export function isLeaving({ metadata }: { readonly metadata: Meta }): boolean {
-  return metadata.deletionTimestamp !== undefined && metadata.deletionTimestamp !== null;
 }

@@ -1,12 +1,8 @@
+import { isNodeReady } from '@kubelab/api/conditions';
 import { isEndpointReady } from '@kubelab/api/endpoints';
-import {
-  controllerOf,
-  type EndpointSliceLike,
-  isLeaving,
-  isReady,
-  type NodeLike,
-  type PodLike,
-} from './objects.ts';
+import { controllerOf } from '@kubelab/api/owners';
+import { isPodReady, isTerminating } from '@kubelab/api/pods';
+import type { EndpointSliceLike, NodeLike, PodLike } from './objects.ts';
 
 /**
  * The stopwatch that runs after a fault: each stage of the cluster's recovery, with the time that it took. It looks at the whole state each
@@ -133,7 +129,7 @@ function victimsOn(node: string, pods: readonly PodLike[]): Map<string, string> 
       const owner = controllerOf(pod);
       const comesBack =
         pod.spec?.nodeName === node &&
-        !isLeaving(pod) &&
+        !isTerminating(pod) &&
         pod.status?.phase !== 'Succeeded' &&
         pod.status?.phase !== 'Failed' &&
         owner !== undefined &&
@@ -183,10 +179,10 @@ function stageCheckOf(watch: Stopwatch, state: ClusterState, nowMs: number): (id
   const byUid = new Map(state.pods.map((pod) => [pod.metadata.uid ?? '', pod]));
   const evicted = [...memory.victims.keys()].filter((uid) => {
     const pod = byUid.get(uid);
-    return pod === undefined || isLeaving(pod);
+    return pod === undefined || isTerminating(pod);
   });
   const isRunning = (pod: PodLike) => pod.status?.phase === 'Running';
-  const isNotReady = node === undefined || !isReady(node);
+  const isNotReady = node === undefined || !isNodeReady(node);
   return (id) => {
     switch (id) {
       case 'silent': {
@@ -205,7 +201,7 @@ function stageCheckOf(watch: Stopwatch, state: ClusterState, nowMs: number): (id
       case 'running':
         return counted(replacements(watch, state, isRunning), memory.victims.size);
       case 'ready':
-        return counted(replacements(watch, state, isReady), memory.victims.size);
+        return counted(replacements(watch, state, isPodReady), memory.victims.size);
       case 'services':
         return counted(updatedSlices(memory, state), memory.slices.size);
       case 'leader':
@@ -240,7 +236,7 @@ function replacements(
     const owner = controllerOf(pod)?.uid ?? '';
     const open = wanted.get(owner) ?? 0;
     const isNew =
-      !memory.earlier.has(pod.metadata.uid ?? '') && !isLeaving(pod) && pod.spec?.nodeName !== member;
+      !memory.earlier.has(pod.metadata.uid ?? '') && !isTerminating(pod) && pod.spec?.nodeName !== member;
     if (open === 0 || !isNew || !reached(pod)) continue;
     wanted.set(owner, open - 1);
     count++;

@@ -1,5 +1,6 @@
 import {
   getCondition,
+  isNodeReady,
   isStatus,
   lacksCniPlugin,
   Node,
@@ -133,7 +134,7 @@ export class NodeReporter {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, flags, log } = this.#context;
     const updateMs = flags['node-status-update-frequency'];
-    const wasReady = getCondition(this.#node?.status?.conditions, 'Ready')?.status === 'True';
+    const wasReady = isNodeReady(this.#node);
     if (wasReady && this.#state.runtimeVersion === undefined)
       await this.#pause.take(clock, RUNTIME_WAIT_MS, signal);
     while (!signal.aborted) {

@@ -1,6 +1,7 @@
 /** Saves and resets. */
 export { VolumeRestore } from '../saves/claim-files.ts';
-export { EVENTS, isReady, nodeOf, NODES, type Objects, PODS } from '../saves/core/objects.ts';
+export { isNodeReady } from '@kubelab/api/conditions';
+export { EVENTS, nodeOf, NODES, type Objects, PODS } from '../saves/core/objects.ts';
 export { goBack } from '../saves/go-back.ts';
 export { holdContainers, placesInContainers, viaContainer } from '../saves/in-containers.ts';
 export { labSite } from '../saves/lab-site.ts';

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { lacksCniPlugin, type Lease, type Node, type Pod } from '@kubelab/api';
+import { isPodReady, lacksCniPlugin, type Lease, type Node, type Pod } from '@kubelab/api';
+import { isNodeReady } from '@kubelab/api/conditions';
 import { rfc3339 } from '@kubelab/component-base';
 import type { MemberKind } from '../core/plan.ts';
 import { logFault, logResetWrites } from '../fault-log.ts';
@@ -20,7 +21,6 @@ import { releasedLeases } from './core/leases.ts';
 import {
   EVENTS,
   hasEnded,
-  isReady,
   LEASES,
   NODE_LEASES,
   nodeOf,
@@ -122,16 +122,16 @@ export class Reset {
     const { objects } = this.#live;
     const awaited = [...this.#created].filter((key) => {
       const pod = podOf(saved.get(key));
-      return isReady(pod) && this.#nodes.has(pod?.spec.nodeName ?? '');
+      return isPodReady(pod) && this.#nodes.has(pod?.spec.nodeName ?? '');
     });
     if (awaited.length === 0) return;
-    const isLate = (pod: Pod | undefined) => pod !== undefined && !isReady(pod) && !hasEnded(pod);
+    const isLate = (pod: Pod | undefined) => pod !== undefined && !isPodReady(pod) && !hasEnded(pod);
     await this.#until('the objects were restored, but these pods are not Ready', async () => {
       await this.#live.read(PODS);
       return awaited.filter((key) => isLate(podOf(objects.get(key)))).map((key) => key.slice(PODS.length));
     });
     const wanted = readyEndpoints(saved).filter(
-      ({ pod }) => this.#created.has(pod) && isReady(podOf(objects.get(pod))),
+      ({ pod }) => this.#created.has(pod) && isPodReady(podOf(objects.get(pod))),
     );
     const hasIp = (pod: string, ip: string) =>
       podOf(objects.get(pod))?.status?.podIPs?.some((each) => each.ip === ip);
@@ -204,7 +204,7 @@ export class Reset {
     const hasRenewed = (lease: Stored | undefined) =>
       (lease?.revision ?? 0) > revision ||
       Date.parse(objectOf<Lease>(lease)?.spec?.renewTime ?? '') > sinceMs;
-    const isUp = (node: Node | undefined) => isReady(node) || lacksCniPlugin(node?.status?.conditions);
+    const isUp = (node: Node | undefined) => isNodeReady(node) || lacksCniPlugin(node?.status?.conditions);
     const isBack = ({ name, wasDown }: Revived) =>
       isUp(nodeOf(objects.get(NODES + name))) && (!wasDown || hasRenewed(objects.get(NODE_LEASES + name)));
     await this.#until('these nodes are not Ready', async () => {

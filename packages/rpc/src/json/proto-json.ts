@@ -1,4 +1,4 @@
-import { must, oncePer } from '@kubelab/component-base';
+import { errorMessage, must, oncePer } from '@kubelab/component-base';
 import protobuf from 'protobufjs';
 import { loadRoot } from '../proto.ts';
 import { codecOf, type Int64, int64, useWireDefaults } from '../wire.ts';
@@ -171,7 +171,7 @@ function unquoted(text: string): JsonValue {
     const value = readJson(text);
     if (value !== undefined) return value;
   } catch (error) {
-    if ((error as Error).message !== 'unexpected EOF') throw error;
+    if (errorMessage(error) !== 'unexpected EOF') throw error;
   }
   throw new Error('unexpected end of JSON input');
 }

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { marksPatch } from '@kubelab/lab/plan';
 import {
-  isReady,
+  isNodeReady,
   nodeOf,
   NODES,
   saveFirstReady,
@@ -26,7 +26,7 @@ async function nodesReady(site: Site, signal: AbortSignal): Promise<true> {
   using store = new StoreGateway(await site.access());
   const copy = new StoreCopy(store);
   const isDone = (node: ReturnType<typeof nodeOf>) =>
-    node !== undefined && isReady(node) && marksPatch(node, {}) === undefined;
+    node !== undefined && isNodeReady(node) && marksPatch(node, {}) === undefined;
   for (const names = Object.keys(await site.nodes()); ; await delay(POLL_MS, undefined, { signal })) {
     const nodes = await copy.read(NODES);
     if (names.every((name) => isDone(nodeOf(nodes.get(NODES + name))))) return true;

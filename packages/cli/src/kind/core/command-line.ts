@@ -1,7 +1,7 @@
 /** Reads a command line by the rules of cobra and pflag, which kind uses, and with their error messages. Pure. */
-import { type Flags, helpText, parseFlags } from '@kubelab/component-base';
+import { type Flags, helpText, parseCommandLine } from '@kubelab/component-base';
 import {
-  ALL_FLAGS,
+  type ALL_FLAGS,
   type CommandName,
   GLOBAL_FLAGS,
   KIND_COMMANDS,
@@ -32,8 +32,8 @@ export function isCommand(path: string): path is CommandName {
 
 export function readCall(argv: readonly string[]): Call {
   const { path, rest } = findCommand(argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv);
-  const { flagWords, words } = splitWords(flagsOf(path), rest);
-  const flags = parseFlags(ALL_FLAGS, { argv: flagWords });
+  // Each command has a subset of all flags, and none of them has a default.
+  const { flags, words } = parseCommandLine(flagsOf(path) as typeof ALL_FLAGS, rest, { hasGoBooleans: true });
   const [first] = words;
   if (first === undefined) return { path, flags, words };
   if (path === '' && Object.hasOwn(UNSUPPORTED, first))
@@ -91,51 +91,4 @@ function findCommand(argv: readonly string[]): { path: string; rest: string[] } 
     rest.splice(at, 1);
   }
   return { path, rest };
-}
-
-/** Separates the flags from the other words, and rewrites each flag as `--name=value`. */
-function splitWords(
-  specs: KindCommand['flags'],
-  argv: readonly string[],
-): { flagWords: string[]; words: string[] } {
-  const rest = [...argv];
-  const flagWords: string[] = [];
-  const words: string[] = [];
-  const add = (name: string, attached: string | undefined, typed: string) => {
-    const value =
-      specs[name]?.type === 'boolean' ? goBoolean(attached ?? 'true') : (attached ?? rest.shift());
-    if (value === undefined) throw new Error(`flag needs an argument: ${typed}`);
-    flagWords.push(`--${name}=${value}`);
-  };
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (word === '--') return { flagWords, words: [...words, ...rest] };
-    const [, long, value] = /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
-    if (long !== undefined) {
-      if (!Object.hasOwn(specs, long)) throw new Error(`unknown flag: --${long}`);
-      add(long, value, word);
-    } else if (/^-./.test(word)) for (const flag of shorthands(specs, word)) add(...flag);
-    else words.push(word);
-  }
-  return { flagWords, words };
-}
-
-/** The flags in a word such as `-qA`, `-ndev` or `-n=dev`. */
-function* shorthands(
-  specs: KindCommand['flags'],
-  word: string,
-): Generator<[name: string, attached: string | undefined, typed: string]> {
-  for (let at = 1; at < word.length; at++) {
-    const typed = `'${word[at]}' in -${word.slice(at)}`;
-    const [name, flag] = Object.entries(specs).find(([, { short }]) => short === word[at]) ?? [];
-    if (name === undefined) throw new Error(`unknown shorthand flag: ${typed}`);
-    const after = word.slice(at + 1);
-    const hasValue = after.startsWith('=') || (after !== '' && flag?.type !== 'boolean');
-    yield [name, hasValue ? after.replace(/^=/, '') : undefined, typed];
-    if (hasValue) return;
-  }
-}
-
-function goBoolean(text: string): string {
-  if (/^(1|t|T|True|TRUE)$/.test(text)) return 'true';
-  return /^(0|f|F|False|FALSE)$/.test(text) ? 'false' : text;
 }

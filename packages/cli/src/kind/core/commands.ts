@@ -1,11 +1,9 @@
 /** kind's commands with their flags and arguments. Pure. */
-import type { FlagSpec } from '@kubelab/component-base';
-
-export type KindFlag = FlagSpec & { readonly short?: string };
+import type { FlagSpecs } from '@kubelab/component-base';
 
 export interface KindCommand {
   readonly summary: string;
-  readonly flags: Readonly<Record<string, KindFlag>>;
+  readonly flags: FlagSpecs;
   /** The arguments as the help shows them. Absent if the command takes none. */
   readonly words?: string;
 }

@@ -8,14 +8,14 @@
  */
 import {
   CustomResourceDefinition,
-  isConditionTrue,
+  isNodeReady,
   isStatus,
   type KubeObject,
   Namespace,
   Node,
   resourceType,
 } from '@kubelab/api';
-import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
+import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { refOf } from '../../shared/objects.ts';
 import { ifFree, ifThere } from '../../shared/writes.ts';
 import { GROUP } from './schema.ts';
@@ -39,15 +39,14 @@ const CLASS = { metadata: { name: 'kubelab' }, spec: { controllerName: 'kubelab.
 export function gatewayApiInstaller({ client, informers }: ControllerDeps): ControllerSpec {
   const namespaces = informers.of(Namespace);
   const nodes = informers.of(Node);
-  const isReady = ({ status }: DeepReadonly<Node>) => isConditionTrue(status?.conditions, 'Ready');
   return {
     name: 'gateway-api-installer',
     workers: 1,
     watch(enqueue) {
       namespaces.addHandler({ onAdd: ({ metadata: { name } }) => name === SYSTEM && enqueue(name) });
       nodes.addHandler({
-        onAdd: (node) => isReady(node) && enqueue(SYSTEM),
-        onUpdate: (old, node) => !isReady(old) && isReady(node) && enqueue(SYSTEM),
+        onAdd: (node) => isNodeReady(node) && enqueue(SYSTEM),
+        onUpdate: (old, node) => !isNodeReady(old) && isNodeReady(node) && enqueue(SYSTEM),
       });
     },
     async reconcile(name) {
@@ -55,7 +54,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
       const installed = editionOf(system?.metadata.annotations?.[INSTALLED]);
       if (system === undefined || installed >= EDITION) return done;
       // They are not needed before there is a Ready node, and the API server is busy while a lab starts.
-      if (installed === 0 && !nodes.list().some(isReady)) return done;
+      if (installed === 0 && !nodes.list().some(isNodeReady)) return done;
       await installDefinitions(installed);
       // Fails until the API serves the new kind; the key is then retried.
       if (installed === 0) await ifFree(() => client.create(GatewayClass, CLASS));

@@ -1,3 +1,4 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { type Ask, source } from './source.ts';
 
 /** An error response of the API, with the server's message. */
@@ -76,10 +77,6 @@ function statusOf(text: string): Status | undefined {
   }
 }
 
-export function sentenceOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 export function asApiError(error: unknown): ApiError {
-  return error instanceof ApiError ? error : new ApiError(0, undefined, sentenceOf(error));
+  return error instanceof ApiError ? error : new ApiError(0, undefined, errorMessage(error));
 }

@@ -1,5 +1,6 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import type { Member, Operation } from '@kubelab/inspect/members';
-import { askJson, sentenceOf } from './http.ts';
+import { askJson } from './http.ts';
 import type { Moment } from './moment.ts';
 import { source } from './source.ts';
 import { Store } from './store.ts';
@@ -53,7 +54,7 @@ async function readLab(): Promise<void> {
     last = text;
   } catch (error) {
     const { name = '', driver = '', members = [] } = lab.value ?? {};
-    const sentence = sentenceOf(error);
+    const sentence = errorMessage(error);
     if (lab.value?.error !== sentence) lab.set({ name, driver, members, error: sentence });
     last = '';
   }

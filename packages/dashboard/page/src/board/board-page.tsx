@@ -1,6 +1,6 @@
+import { isMemberPod } from '@kubelab/api/pods';
 import { obstacle } from '@kubelab/inspect/obstacle';
 import { useCallback, useMemo, useRef, useState } from 'preact/hooks';
-import { isMemberPod } from '@kubelab/inspect/objects';
 import { layoutBoard } from '../../../src/core/board-layout.ts';
 import { summarize } from '../../../src/core/summary.ts';
 import { countWorkloads, selects, workloadOf } from '../../../src/core/workloads.ts';

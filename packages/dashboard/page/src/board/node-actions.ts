@@ -1,4 +1,5 @@
-import { controllerOf, isLeaving } from '@kubelab/inspect/objects';
+import { controllerOf } from '@kubelab/api/owners';
+import { isTerminating } from '@kubelab/api/pods';
 import { ApiError, kube, mergePatch } from '../api/http.ts';
 import { notify } from '../shell/notices.tsx';
 import type { NodeObject, PodObject } from './types.ts';
@@ -17,7 +18,7 @@ export async function drain(node: NodeObject, pods: readonly PodObject[]): Promi
   await cordon(node, true);
   const leaving = pods.filter((pod) => {
     const kind = controllerOf(pod)?.kind;
-    return !isLeaving(pod) && kind !== 'DaemonSet' && kind !== 'Node';
+    return !isTerminating(pod) && kind !== 'DaemonSet' && kind !== 'Node';
   });
   await Promise.all(leaving.map(evict));
   notify(

@@ -1,5 +1,5 @@
+import { isNodeReady } from '@kubelab/api/conditions';
 import { memo } from 'preact/compat';
-import { isReady } from '@kubelab/inspect/objects';
 import { podState, type PodTone } from '../../../src/core/pod-state.ts';
 import type { Member, Operation } from '../api/lab.ts';
 import { Menu } from '../shell/menu.tsx';
@@ -29,7 +29,7 @@ interface Props {
 export const NodeBox = memo((props: Props) => {
   const { node, member, pods, hasNames, isRoomy, isLive, lit, onPick, onPickNode, onAct } = props;
   const { name } = node.metadata;
-  const ready = isReady(node);
+  const ready = isNodeReady(node);
   const isCordoned = node.spec?.unschedulable === true;
   const isDown = member !== undefined && member.state !== 'running';
   const word = wordOf(ready, isCordoned, member);

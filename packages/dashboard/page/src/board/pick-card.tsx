@@ -1,4 +1,4 @@
-import { isReady } from '@kubelab/inspect/objects';
+import { isNodeReady } from '@kubelab/api/conditions';
 import { podState } from '../../../src/core/pod-state.ts';
 import type { Member, Operation } from '../api/lab.ts';
 import { source } from '../api/source.ts';
@@ -63,7 +63,7 @@ export function NodeCard({ node, member, pods, lit, onPick, onAct, onClose }: No
     <section class="pick card" aria-label={`Node ${name}`}>
       <CardHead title={name} onClose={onClose} />
       <p>
-        {isReady(node) ? 'Ready' : 'Not ready'} · {pods.length} pods
+        {isNodeReady(node) ? 'Ready' : 'Not ready'} · {pods.length} pods
       </p>
       <div class="links">
         <a class="button" href={link(['objects', '-', 'v1', 'nodes', '-', name])}>

@@ -1,6 +1,7 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useState } from 'preact/hooks';
 import { type Diagnosis, diagnose, gather, type Subject } from '@kubelab/inspect/why';
-import { ApiError, sentenceOf } from '../api/http.ts';
+import { ApiError } from '../api/http.ts';
 import { kubeAt, moment } from '../api/moment.ts';
 import { poll } from '../api/poll.ts';
 import { source } from '../api/source.ts';
@@ -72,7 +73,7 @@ async function diagnosisOf(...question: Parameters<typeof gather>): Promise<Diag
       outcome: 'unknown',
       summary: 'The object could not be examined.',
       details: [],
-      unread: [sentenceOf(error)],
+      unread: [errorMessage(error)],
       explanation: undefined,
     };
   }

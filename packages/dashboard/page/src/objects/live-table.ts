@@ -1,5 +1,6 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { keyOf, type Meta } from '@kubelab/inspect/objects';
-import { kube, sentenceOf } from '../api/http.ts';
+import { kube } from '../api/http.ts';
 import { openWatch, type WatchEvent } from '../api/live-list.ts';
 import type { Moment } from '../api/moment.ts';
 import type { Stream } from '../api/source.ts';
@@ -73,7 +74,7 @@ export function followTable(path: string, at: Moment | undefined, show: (table: 
       if (at === undefined) watch(answer.metadata?.resourceVersion ?? '');
     } catch (error) {
       if (isOver) return;
-      show({ columns, rows: [...rows.values()], isLoaded: true, error: sentenceOf(error) });
+      show({ columns, rows: [...rows.values()], isLoaded: true, error: errorMessage(error) });
       if (at === undefined) timer = setTimeout(() => void list(), RETRY_MS);
     }
   }

@@ -1,6 +1,6 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useCallback, useEffect, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
-import { sentenceOf } from '../api/http.ts';
 import { kubeAt, moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
@@ -46,7 +46,7 @@ export function ObjectPage({ kind, namespace, name }: Props) {
           );
         },
         (why: unknown) => {
-          setError(sentenceOf(why));
+          setError(errorMessage(why));
           // A live page keeps what it has while the API is away.
           if (at !== undefined || source.isReadOnly) setObject(undefined);
         },

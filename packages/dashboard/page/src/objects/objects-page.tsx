@@ -1,6 +1,6 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
-import { sentenceOf } from '../api/http.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { useRetry } from '../api/use-retry.ts';
@@ -31,7 +31,7 @@ export function ObjectsPage() {
   useEffect(() => {
     readKinds().then(
       () => setError(undefined),
-      (why: unknown) => setError(sentenceOf(why)),
+      (why: unknown) => setError(errorMessage(why)),
     );
   }, [parts[1], retries]);
   const kind = kindOfParts(list, parts.length > 3 ? parts : ['objects', '-', 'v1', 'pods']);

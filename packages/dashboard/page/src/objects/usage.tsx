@@ -1,7 +1,8 @@
 import { quantityValue } from '@kubelab/api/quantity';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type UPlot from 'uplot';
-import { ApiError, kube, sentenceOf } from '../api/http.ts';
+import { ApiError, kube } from '../api/http.ts';
 import { poll } from '../api/poll.ts';
 import type { AnyObject, Kind } from './kinds.ts';
 
@@ -57,7 +58,7 @@ export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
         });
       } catch (error) {
         const isMissing = error instanceof ApiError && error.code === 404;
-        setProblem(isMissing ? 'No metrics are available yet.' : sentenceOf(error));
+        setProblem(isMissing ? 'No metrics are available yet.' : errorMessage(error));
       }
       return POLL_MS;
     });

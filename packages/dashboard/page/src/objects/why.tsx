@@ -1,3 +1,4 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useState } from 'preact/hooks';
 import {
   askPlacement,
@@ -7,7 +8,7 @@ import {
   QUESTIONS_PATH,
   rulesOf,
 } from '@kubelab/inspect/placement';
-import { ApiError, kube, mergePatch, sentenceOf } from '../api/http.ts';
+import { ApiError, kube, mergePatch } from '../api/http.ts';
 import { source } from '../api/source.ts';
 import type { AnyObject } from './kinds.ts';
 
@@ -37,7 +38,7 @@ export function Why({ pod }: { pod: AnyObject }) {
             : '',
         );
       },
-      (error: unknown) => setNote(sentenceOf(error)),
+      (error: unknown) => setNote(errorMessage(error)),
     );
   }, [namespace, name, nodeName]);
   if (table === undefined) return <p class="notice">{note}</p>;

@@ -1,6 +1,7 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
-import { ApiError, sentenceOf, type Status } from '../api/http.ts';
+import { ApiError, type Status } from '../api/http.ts';
 import { useRetry } from '../api/use-retry.ts';
 import { Button } from '../shell/button.tsx';
 import type { AnyObject } from './kinds.ts';
@@ -41,7 +42,7 @@ export function YamlEditor({ path, object, onSaved }: Props) {
         setText(yaml);
         setProblems([]);
       },
-      (error: unknown) => isStale || setProblems([{ line: undefined, text: sentenceOf(error) }]),
+      (error: unknown) => isStale || setProblems([{ line: undefined, text: errorMessage(error) }]),
     );
     return () => {
       isStale = true;
@@ -189,7 +190,7 @@ function ClashNotice({ clash, onSettle }: ClashProps) {
 async function problemsOf(error: unknown, text: string): Promise<Problem[]> {
   const status: Status | undefined = error instanceof ApiError ? error.status : undefined;
   const causes = status?.details?.causes ?? [];
-  if (causes.length === 0) return [{ line: undefined, text: sentenceOf(error) }];
+  if (causes.length === 0) return [{ line: undefined, text: errorMessage(error) }];
   const { lineOfField } = await import('../../../src/core/line-of-field.ts');
   return causes.map(({ field = '', message = '' }) => ({
     line: lineOfField(text, field),

@@ -1,6 +1,7 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { render } from 'preact';
 import { fileSource } from '../api/file-source.ts';
-import { kube, sentenceOf } from '../api/http.ts';
+import { kube } from '../api/http.ts';
 import { readFrom } from '../api/source.ts';
 import { App } from '../shell/app.tsx';
 
@@ -16,7 +17,7 @@ fileSource(document.getElementById('recording')?.textContent ?? '').then(
     render(
       <div class="gate">
         <h1>This recording cannot be read.</h1>
-        <p>The file may be truncated or modified. The browser reported: {sentenceOf(error)}</p>
+        <p>The file may be truncated or modified. The browser reported: {errorMessage(error)}</p>
       </div>,
       root,
     ),

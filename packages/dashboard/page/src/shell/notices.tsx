@@ -1,4 +1,4 @@
-import { sentenceOf } from '../api/http.ts';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { Store, useStore } from '../api/store.ts';
 
 interface Notice {
@@ -19,7 +19,7 @@ export function notify(text: string): void {
 
 /** Runs `act`, and shows the error if it fails. */
 export function attempt(act: () => Promise<unknown>): void {
-  act().catch((error: unknown) => notify(sentenceOf(error)));
+  act().catch((error: unknown) => notify(errorMessage(error)));
 }
 
 export function Notices() {

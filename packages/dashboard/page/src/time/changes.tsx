@@ -1,6 +1,6 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useState } from 'preact/hooks';
 import { type Change, changesBetween } from '../../../src/core/changes.ts';
-import { sentenceOf } from '../api/http.ts';
 import type { KubeObject } from '../api/live-list.ts';
 import { listAt, type Moment } from '../api/moment.ts';
 import { collectionPath, type Kind, kinds, readKinds } from '../objects/kinds.ts';
@@ -23,7 +23,7 @@ export function Changes({ at, onClose }: { at: Moment; onClose: () => void }) {
     setFound(undefined);
     compare(at).then(
       (changes) => isOver || setFound(changes),
-      (error: unknown) => isOver || setProblem(sentenceOf(error)),
+      (error: unknown) => isOver || setProblem(errorMessage(error)),
     );
     return () => {
       isOver = true;

@@ -1,5 +1,6 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useState } from 'preact/hooks';
-import { ApiError, askJson, sentenceOf } from '../api/http.ts';
+import { ApiError, askJson } from '../api/http.ts';
 import type { Moment } from '../api/moment.ts';
 import { Button } from '../shell/button.tsx';
 
@@ -40,7 +41,7 @@ export function Saving({ at, onClose }: Props) {
     act().catch((error: unknown) => {
       if (error instanceof ApiError && ['NoUndo', 'AlreadyExists'].includes(error.status?.reason ?? ''))
         setWarned(true);
-      setProblem(sentenceOf(error));
+      setProblem(errorMessage(error));
       setBusy(false);
     });
   };

@@ -1,5 +1,5 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { sentenceOf } from '../api/http.ts';
 import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { useObjects } from '../api/use-objects.ts';
@@ -55,7 +55,7 @@ export function TimeBar() {
           if (isOldest) setNote('etcd has no older history.');
         },
         (error: unknown) => {
-          setNote(sentenceOf(error));
+          setNote(errorMessage(error));
           setWanted(undefined);
         },
       );

@@ -1,3 +1,4 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import {
   buildTrace,
@@ -12,7 +13,7 @@ import {
   type TraceData,
   type TraceSubject,
 } from '@kubelab/inspect/trace';
-import { askJson, sentenceOf } from '../api/http.ts';
+import { askJson } from '../api/http.ts';
 import { moment } from '../api/moment.ts';
 import { poll } from '../api/poll.ts';
 import { useStore } from '../api/store.ts';
@@ -148,7 +149,7 @@ function useSteps(subject: TraceSubject) {
     };
     return poll(async (signal) => {
       if (data === undefined || !document.hidden)
-        await read(signal).catch((why: unknown) => setError(sentenceOf(why)));
+        await read(signal).catch((why: unknown) => setError(errorMessage(why)));
       return POLL_MS;
     });
   }, []);

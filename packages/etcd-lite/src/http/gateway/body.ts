@@ -1,3 +1,4 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import { type JsonValue, readJson, ValueSplitter } from '@kubelab/rpc/json';
 
@@ -54,6 +55,6 @@ export function asStatus<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new RpcError(StatusCode.INVALID_ARGUMENT, (error as Error).message, { cause: error });
+    throw new RpcError(StatusCode.INVALID_ARGUMENT, errorMessage(error), { cause: error });
   }
 }

@@ -2,6 +2,7 @@
 import { humanDuration } from '@kubelab/api/age';
 import { parseFieldSelector } from '@kubelab/api/fields';
 import { parseLabelSelector } from '@kubelab/api/labels';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { type ApiPath, parseApiPath } from '../api-path.ts';
 import { fieldOf } from './delta.ts';
 import type { Cell } from './format.ts';
@@ -21,10 +22,7 @@ export function answerFrom(replay: Replay, url: string, accept = ''): RecordedAn
       : ofLab(replay, path);
     return body === undefined ? refusal(404, 'It is not in the recording.') : { code: 200, body };
   } catch (error) {
-    return refusal(
-      error instanceof RangeError ? 410 : 400,
-      error instanceof Error ? error.message : String(error),
-    );
+    return refusal(error instanceof RangeError ? 410 : 400, errorMessage(error));
   }
 }
 

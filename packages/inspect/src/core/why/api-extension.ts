@@ -1,6 +1,7 @@
 /** Why an APIService, a CustomResourceDefinition or an admission webhook does not work. */
 import type { APIService, CustomResourceDefinition, ValidatingWebhookConfiguration } from '@kubelab/api';
-import { conditionOf, isLeaving } from '../objects.ts';
+import { getCondition, isConditionTrue } from '@kubelab/api/conditions';
+import { isTerminating } from '@kubelab/api/pods';
 import { deletionRules, whyAwaited } from './deletion.ts';
 import {
   address,
@@ -30,11 +31,11 @@ function orDelete(facts: Facts, { next, ...rest }: Explanation): Explanation {
 
 export const apiServiceRules: Rules<APIService, Backends> = {
   gather: async (api, look) =>
-    api.spec?.service && conditionOf(api, 'Available')?.status !== 'True'
+    api.spec?.service && !isConditionTrue(api.status?.conditions, 'Available')
       ? gatherBackends([{ port: HTTPS, ...api.spec.service }], look)
       : {},
   explain(facts, service) {
-    const available = conditionOf(facts.object, 'Available');
+    const available = getCondition(facts.object.status?.conditions, 'Available');
     if (available?.status === 'True')
       return healthy(`${title(facts)} is available.`, 'its Available condition; no request was sent');
     const { brokenBackend = service } = facts;
@@ -85,7 +86,7 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
     const { group, names, versions, conversion } = definition.spec;
     const service = conversion?.webhook?.clientConfig?.service;
     const backends = await gatherBackends(service ? [{ port: HTTPS, ...service }] : [], look);
-    if (!isLeaving(definition)) return backends;
+    if (!isTerminating(definition)) return backends;
     const version = (
       versions.find(({ served, storage }) => served && storage) ?? versions.find(({ served }) => served)
     )?.name;
@@ -100,11 +101,11 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
   },
   explain(facts, awaited) {
     const { object: definition } = facts;
-    const terminating = conditionOf(definition, 'Terminating');
+    const terminating = getCondition(definition.status?.conditions, 'Terminating');
     const failure = terminating?.reason === 'InstanceDeletionFailed' ? (terminating.message ?? '') : '';
     const backend = facts.brokenBackend ?? (facts.awaitsObject === true ? undefined : awaited);
     if (backend !== undefined || failure.includes('conversion webhook')) {
-      const state = isLeaving(definition) ? 'is stuck in Terminating' : 'cannot convert objects';
+      const state = isTerminating(definition) ? 'is stuck in Terminating' : 'cannot convert objects';
       const answer = `${title(facts)} ${state} because its conversion webhook is failing.`;
       return because(
         'conversion',
@@ -113,9 +114,9 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
         conversionStep(patch(facts, NO_CONVERSION)),
       );
     }
-    if (isLeaving(definition))
+    if (isTerminating(definition))
       return whyAwaited(facts, awaited, conditionText(terminating)) ?? deletionRules.explain(facts);
-    const names = conditionOf(definition, 'NamesAccepted');
+    const names = getCondition(definition.status?.conditions, 'NamesAccepted');
     if (names?.status === 'False')
       return because(
         'names',
@@ -123,7 +124,7 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
         [conditionText(names)],
         'Change that name in `spec.names`, or in the other definition. Deleting a definition also deletes all of its objects.',
       );
-    const established = conditionOf(definition, 'Established');
+    const established = getCondition(definition.status?.conditions, 'Established');
     if (established?.status !== 'True')
       return because(
         'condition',

@@ -1,6 +1,6 @@
 /** Why a HorizontalPodAutoscaler does not scale. */
 import type { HorizontalPodAutoscaler } from '@kubelab/api';
-import { conditionOf } from '../objects.ts';
+import { getCondition } from '@kubelab/api/conditions';
 import {
   because,
   CHECK_CONTROLLER,
@@ -27,7 +27,7 @@ export const autoscalerRules: Rules<HorizontalPodAutoscaler, { isTargetMissing: 
     const { spec, status } = facts.object;
     const { apiVersion, kind, name } = spec.scaleTargetRef;
     const [able, active, limited] = ['AbleToScale', 'ScalingActive', 'ScalingLimited'].map((type) =>
-      conditionOf(facts.object, type),
+      getCondition(facts.object.status?.conditions, type),
     );
     if (facts.isTargetMissing === true) {
       const evidence = [
@@ -72,7 +72,7 @@ export const autoscalerRules: Rules<HorizontalPodAutoscaler, { isTargetMissing: 
 
 function whyInactive(facts: Known<HorizontalPodAutoscaler>, target?: Explanation): Explanation {
   const { kind, name } = facts.object.spec.scaleTargetRef;
-  const active = conditionOf(facts.object, 'ScalingActive');
+  const active = getCondition(facts.object.status?.conditions, 'ScalingActive');
   const { reason = '', message = '' } = active ?? {};
   const evidence = [conditionText(active)];
   const address = `${kind.toLowerCase()}/${name}`;

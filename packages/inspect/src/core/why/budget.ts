@@ -1,7 +1,7 @@
 /** Why a PodDisruptionBudget blocks evictions, or protects nothing. */
 import type { Pod, PodDisruptionBudget } from '@kubelab/api';
+import { getCondition } from '@kubelab/api/conditions';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
-import { conditionOf } from '../objects.ts';
 import {
   because,
   CHECK_CONTROLLER,
@@ -65,7 +65,7 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
       const next = `Change one of the selectors, or delete a budget, for example with ${kubectl(facts, 'delete', 'pdb', rival)}.`;
       return because('overlap', `${blocks} budget ${rival} selects the same pods.`, [], next);
     }
-    const allowed = conditionOf(budget, 'DisruptionAllowed');
+    const allowed = getCondition(budget.status?.conditions, 'DisruptionAllowed');
     if (
       allowed?.reason === 'SyncFailed' ||
       (expectedPods === 0 && findEvent(facts, ['UnmanagedPods']) !== undefined)

@@ -1,6 +1,6 @@
 /** Why an object that was deleted still exists. */
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
-import { isLeaving } from '../objects.ts';
+import { isTerminating } from '@kubelab/api/pods';
 import { dependentsOf } from './dependents.ts';
 import {
   type AnyObject,
@@ -89,7 +89,7 @@ async function gatherBlockers(object: AnyObject, look: Lookup) {
   const pods = (await look.list<Pod>(PODS)).filter(
     (pod) => pod.spec.nodeName !== undefined && claimsOf(pod).includes(name),
   );
-  const users = pods.filter((pod) => !isLeaving(pod));
+  const users = pods.filter((pod) => !isTerminating(pod));
   return {
     users: users.toSorted((a, b) => Number(hasFinished(a)) - Number(hasFinished(b))).map(nameOf),
     awaited: users.length > 0 ? undefined : await look.about(PODS, pods[0]?.metadata.name),
@@ -150,7 +150,7 @@ export function whyAwaited(
   const { awaited } = facts;
   if (awaited?.object === undefined || awaited.isGone) return undefined;
   const waits = `${title(facts)} is waiting for ${title(awaited)} to be deleted.`;
-  if (problem !== undefined && isLeaving(awaited.object)) return through(waits, problem, ...evidence);
+  if (problem !== undefined && isTerminating(awaited.object)) return through(waits, problem, ...evidence);
   const remove = kubectl(awaited, 'delete', address(awaited), '--dry-run=server');
   const next = `Wait. If nothing changes, ${remove} shows whether its deletion is rejected.`;
   return because('ending', waits, evidence, next);

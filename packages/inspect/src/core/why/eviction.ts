@@ -1,6 +1,6 @@
 /** What evicted or terminated a pod, and why. Pure. */
 import type { Pod } from '@kubelab/api';
-import { conditionOf } from '../objects.ts';
+import { getCondition } from '@kubelab/api/conditions';
 import { because, eventText, type Explanation, type Facts, findEvent, said } from './facts.ts';
 
 /** Tried in order on `reason: message` of the pod's status, of its condition DisruptionTarget, and of its events. */
@@ -100,7 +100,7 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
 /** Undefined for a pod that nothing has evicted. */
 export function whyEvicted(facts: Facts<Pod>): Explanation | undefined {
   const { status, metadata } = facts.object ?? {};
-  const disruption = conditionOf({ status }, 'DisruptionTarget');
+  const disruption = getCondition(status?.conditions, 'DisruptionTarget');
   // An eviction that was called off leaves its event behind, so events only count for a pod that is being deleted.
   const isGoing = facts.isGone || metadata?.deletionTimestamp !== undefined;
   const reasons = [

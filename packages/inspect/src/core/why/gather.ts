@@ -1,7 +1,8 @@
 /** Reads the facts about an object through a function of the caller. The rules of its kind say which related objects they need. */
 import type { Event, Lease, Pod } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
-import { isMemberPod, isReady } from '../objects.ts';
+import { isMemberPod, isPodReady } from '@kubelab/api/pods';
+import { errorMessage } from '@kubelab/component-base/errors';
 import { rulesFor } from './all-rules.ts';
 import { find } from './explain.ts';
 import {
@@ -88,10 +89,10 @@ class Question {
     const within = (other: string | undefined) => this.#lookup(subject, chain, other);
     const read = <T>(kind: Kind, path: string) =>
       this.#read<T>(path).catch((error: unknown) => {
-        throw new Error(`cannot read ${kind.resource}: ${messageOf(error)}`, { cause: error });
+        throw new Error(`cannot read ${kind.resource}: ${errorMessage(error)}`, { cause: error });
       });
     const optional = <T>(reading: Promise<T>) =>
-      reading.catch((error: unknown) => void this.unread.add(messageOf(error)));
+      reading.catch((error: unknown) => void this.unread.add(errorMessage(error)));
     const about = async (other: Subject) => {
       const isOther = (one: Subject) =>
         isKind(one, other) && one.name === other.name && one.namespace === other.namespace;
@@ -140,10 +141,6 @@ class Question {
   }
 }
 
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 function listPath(kind: Kind, namespace: string | undefined, query: Record<string, string>): string {
   return `${pathOf(kind, namespace)}?${new URLSearchParams(query).toString()}`;
 }
@@ -172,7 +169,7 @@ async function whyNoController(look: Lookup, nowMs: number): Promise<Explanation
   const isDown =
     first === undefined
       ? hasExpired(await system.get<Lease>(LEASES, 'kube-controller-manager'), nowMs)
-      : !pods.some(isReady);
+      : !pods.some(isPodReady);
   if (!isDown) return undefined;
   const { kind, name } = look.subject;
   const member = first === undefined ? 'controller-manager-1' : memberOf(first);

@@ -1,8 +1,8 @@
 /** Why a Job does not complete, and why a CronJob does not run. */
 import type { CronJob, Job, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
+import { getCondition } from '@kubelab/api/conditions';
 import { parseCron } from '@kubelab/api/cron';
-import { conditionOf } from '../objects.ts';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
 import { PATIENCE_MS } from './elapsed.ts';
 import {
@@ -29,7 +29,9 @@ const EXAMINED =
   "its conditions and events, its pods' readiness and restarts, and the controller manager; not whether it makes progress";
 
 function trueCondition(job: Job, ...types: string[]) {
-  return types.map((type) => conditionOf(job, type)).find((condition) => condition?.status === 'True');
+  return types
+    .map((type) => getCondition(job.status?.conditions, type))
+    .find((condition) => condition?.status === 'True');
 }
 
 export const jobRules: Rules<Job, Rejected & { active: readonly Pod[] }> = {

@@ -1,6 +1,7 @@
 /** Why a namespace is stuck in Terminating. */
 import type { APIService, CustomResourceDefinition, Namespace } from '@kubelab/api';
-import { conditionOf, isLeaving } from '../objects.ts';
+import { getCondition, isConditionTrue } from '@kubelab/api/conditions';
+import { isTerminating } from '@kubelab/api/pods';
 import { admissionStep, gatherRejected, type Rejected } from './admission.ts';
 import { conversionStep, NO_CONVERSION } from './api-extension.ts';
 import { deletionRules, whyAwaited } from './deletion.ts';
@@ -21,14 +22,14 @@ import { API_SERVICES, DEFINITIONS } from './kinds.ts';
 import { type Known, type Lookup, type Rules, subjectOf } from './rules.ts';
 
 function troubleOf(namespace: Namespace, type: string): string | undefined {
-  const condition = conditionOf(namespace, type);
+  const condition = getCondition(namespace.status?.conditions, type);
   return condition?.status === 'True' ? (condition.message ?? '') : undefined;
 }
 
 export const namespaceRules: Rules<Namespace, Rejected & { definition: string | undefined }> = {
   needsController: true,
   async gather(namespace, look) {
-    if (!isLeaving(namespace)) return {};
+    if (!isTerminating(namespace)) return {};
     const failure = troubleOf(namespace, 'NamespaceDeletionContentFailure');
     if (failure !== undefined)
       return {
@@ -38,13 +39,13 @@ export const namespaceRules: Rules<Namespace, Rejected & { definition: string | 
     if (troubleOf(namespace, 'NamespaceDeletionDiscoveryFailure') === undefined)
       return { awaited: await leftIn(namespace, look) };
     const down = (await look.list<APIService>(API_SERVICES)).filter(
-      (api) => conditionOf(api, 'Available')?.status !== 'True',
+      (api) => !isConditionTrue(api.status?.conditions, 'Available'),
     );
     return { awaited: await look.firstProblem(down.map((api) => subjectOf(API_SERVICES, api))) };
   },
   explain(facts, awaited) {
     const { object: namespace } = facts;
-    if (!isLeaving(namespace))
+    if (!isTerminating(namespace))
       return healthy(`${title(facts)} is active.`, 'its phase, but not the objects in it');
     const evidence = (namespace.status?.conditions ?? [])
       .filter(({ status }) => status === 'True')

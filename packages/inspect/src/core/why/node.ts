@@ -1,7 +1,6 @@
 /** Why a node does not run pods. */
 import type { Lease, Node, Pod } from '@kubelab/api';
-import { lacksCniPlugin } from '@kubelab/api/conditions';
-import { conditionOf } from '../objects.ts';
+import { getCondition, lacksCniPlugin } from '@kubelab/api/conditions';
 import {
   because,
   conditionText,
@@ -72,7 +71,7 @@ export const nodeRules: Rules<Node, { lease: Lease | undefined }> = {
 
 export function whyNotReady(node: Node): Explanation | undefined {
   const { name } = node.metadata;
-  const ready = conditionOf(node, 'Ready');
+  const ready = getCondition(node.status?.conditions, 'Ready');
   if (ready?.status === 'True') return undefined;
   const evidence = [conditionText(ready) ?? 'no condition Ready'];
   if (ready?.status !== 'False')

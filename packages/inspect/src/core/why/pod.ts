@@ -1,6 +1,8 @@
 /** Why a pod does not run, is stuck in Terminating, or is gone. */
 import type { NetworkPolicy, Node, Pod, PodTemplateSpec } from '@kubelab/api';
-import { conditionOf, controllerOf, isLeaving, isMemberPod, isReady } from '../objects.ts';
+import { getCondition } from '@kubelab/api/conditions';
+import { controllerOf } from '@kubelab/api/owners';
+import { isMemberPod, isPodReady, isTerminating } from '@kubelab/api/pods';
 import { whyContainer, whyEnded } from './container.ts';
 import { deletionRules } from './deletion.ts';
 import { whyEvicted } from './eviction.ts';
@@ -57,15 +59,15 @@ export const podRules: Rules<Pod, Related> = {
   async gather(pod, look) {
     const { nodeName } = pod.spec;
     if (isMemberPod(pod)) return {};
-    const deletion = isLeaving(pod) ? await deletionRules.gather?.(pod, look) : undefined;
-    const owner = isReady(pod) ? undefined : await look.optional(ownerOf(pod, look));
+    const deletion = isTerminating(pod) ? await deletionRules.gather?.(pod, look) : undefined;
+    const owner = isPodReady(pod) ? undefined : await look.optional(ownerOf(pod, look));
     if (nodeName === undefined) return deletion ?? { owner, ...(await gatherUnscheduled(pod, owner, look)) };
     const read = await look.optional(look.cluster.get<Node>(NODES, nodeName).then((node) => ({ node })));
     const policies = await look.optional(look.list<NetworkPolicy>(NETWORK_POLICIES));
     return { ...deletion, ...read, owner, policies, isNodeUnread: read === undefined };
   },
   explain(facts, awaited) {
-    if (isLeaving(facts.object)) return whyTerminating(facts, awaited);
+    if (isTerminating(facts.object)) return whyTerminating(facts, awaited);
     const found = withPolicies(facts, whyEvicted(facts) ?? whyPod(facts, awaited));
     const owner = controllerOf(facts.object);
     if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || !isOutdated(facts)) return found;
@@ -133,11 +135,11 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   const { object: pod } = facts;
   if (isMemberPod(pod)) {
     const represents = `${title(facts)} represents ${memberOf(pod)}, a process of the lab`;
-    if (isReady(pod)) return healthy(`${represents}, which is running.`, 'its Ready condition');
+    if (isPodReady(pod)) return healthy(`${represents}, which is running.`, 'its Ready condition');
     return because(
       'member',
       `${represents}, which is not running.`,
-      [conditionText(conditionOf(pod, 'Ready'))],
+      [conditionText(getCondition(pod.status?.conditions, 'Ready'))],
       reviveStep(memberOf(pod)),
     );
   }
@@ -170,18 +172,18 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
     unready.find(({ cause }) => cause !== 'starting' && cause !== 'completed') ??
     unready.find(({ cause }) => cause === 'starting');
   if (worst !== undefined) return worst;
-  if (!isReady(pod) && unready.length === 0) return whyNotReadyYet(facts);
+  if (!isPodReady(pod) && unready.length === 0) return whyNotReadyYet(facts);
   for (const status of all) {
     const end = status.lastState?.terminated;
     if (end !== undefined && facts.nowMs - Date.parse(end.finishedAt ?? '') < RECENT_MS)
       return through(`${title(facts)} is running, but was restarted recently.`, whyEnded(facts, status, end));
   }
-  const resize = conditionOf(pod, 'PodResizePending');
+  const resize = getCondition(pod.status?.conditions, 'PodResizePending');
   if (resize?.status === 'True') {
     const next = 'Request less in another resize, or free up resources on its node.';
     return because('resize', `${title(facts)} cannot be resized on its node.`, [conditionText(resize)], next);
   }
-  const applying = conditionOf(pod, 'PodResizeInProgress');
+  const applying = getCondition(pod.status?.conditions, 'PodResizeInProgress');
   if (applying?.status === 'True' && applying.reason === 'Error') {
     const next = `Resize it to values that avoid this error, or recreate the pod with the new resources.${lossWarning(pod)}`;
     return because('resize', `The resize of ${title(facts)} has failed.`, [conditionText(applying)], next);
@@ -195,7 +197,7 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
 }
 
 function whyNotReadyYet(facts: Known<Pod>): Explanation {
-  const ready = conditionOf(facts.object, 'Ready');
+  const ready = getCondition(facts.object.status?.conditions, 'Ready');
   const evidence = [ready && said('condition Ready', ready.message), eventText(facts.events[0])];
   if (ready?.reason !== 'ReadinessGatesNotReady')
     return because('starting', `${title(facts)} is waiting for its node's kubelet.`, evidence, 'Wait.');

@@ -1,7 +1,8 @@
 /** Finds the pods of an object, and among them the one to explain. */
 import type { Pod } from '@kubelab/api';
 import { formatLabelSelector } from '@kubelab/api/labels';
-import { controllerOf, isLeaving, isReady } from '../objects.ts';
+import { controllerOf } from '@kubelab/api/owners';
+import { isPodReady, isTerminating } from '@kubelab/api/pods';
 import { type AnyObject, type Facts, kubectl, newestFirst, some } from './facts.ts';
 
 /** The query for a list. A missing or empty selector lists everything. */
@@ -25,13 +26,13 @@ export function hasFinished({ status }: Pod): boolean {
 }
 
 export function isActive(pod: Pod): boolean {
-  return !isLeaving(pod) && !hasFinished(pod);
+  return !isTerminating(pod) && !hasFinished(pod);
 }
 
 /** The name of the most informative pod: the newest that is not ready. One that is terminating or finished comes last. */
 export function inTrouble(pods: readonly Pod[]): string | undefined {
   return pods
-    .filter((pod) => !isReady(pod) || isLeaving(pod))
+    .filter((pod) => !isPodReady(pod) || isTerminating(pod))
     .toSorted((a, b) => Number(isActive(b)) - Number(isActive(a)) || newestFirst(a, b))[0]?.metadata.name;
 }
 

@@ -1,7 +1,8 @@
 /** Why a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet does not have all its pods up to date and available. */
 import type { DaemonSet, Deployment, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
+import { getCondition } from '@kubelab/api/conditions';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
-import { conditionOf, isLeaving } from '../objects.ts';
+import { isTerminating } from '@kubelab/api/pods';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
 import {
   type AnyObject,
@@ -56,7 +57,10 @@ export const rolloutRules: Rules<Workload, Related> = {
       ? active
       : pods.filter(
           (pod) =>
-            isActive(pod) || isLeaving(pod) || /^(Stateful|Daemon)Set$/.test(kind) || active.length < wanted,
+            isActive(pod) ||
+            isTerminating(pod) ||
+            /^(Stateful|Daemon)Set$/.test(kind) ||
+            active.length < wanted,
         );
     const pod = await look.about(PODS, inTrouble(relevant) ?? mostRestarted(active));
     return {
@@ -76,7 +80,7 @@ export const rolloutRules: Rules<Workload, Related> = {
     const { wanted, present, updated, available, isSeen, isComplete } = progressOf(subject.kind, workload);
     const counts = `pods: ${wanted} wanted, ${present} present, ${updated} up to date, ${available} available`;
     const { paused, minReadySeconds = 0 } = workload.spec;
-    const progressing = conditionOf(workload, 'Progressing');
+    const progressing = getCondition(workload.status?.conditions, 'Progressing');
     const deadline = progressing?.status === 'False' ? conditionText(progressing) : undefined;
     if (paused === true && updated < Math.max(wanted, present)) {
       const next = `Resume it with ${kubectl(facts, 'rollout', 'resume', address(facts))}.`;
@@ -144,7 +148,7 @@ function progressOf(kind: string, { metadata, spec, status = {} }: Workload) {
 
 /** A Deployment copies the condition from its ReplicaSet. StatefulSets and DaemonSets only have an event. */
 function rejectionOf(workload: Workload, events: Lookup['events']) {
-  const failure = conditionOf(workload, 'ReplicaFailure');
+  const failure = getCondition(workload.status?.conditions, 'ReplicaFailure');
   if (failure?.status === 'True') return { message: failure.message ?? '', text: conditionText(failure) };
   const [newest] = events;
   const isFailure = newest?.reason === 'FailedCreate' || newest?.reason === 'ReplicaSetCreateError';
@@ -170,7 +174,7 @@ async function terminatingClaim(
       volumeClaimTemplates.some((each) => claim === `${each.metadata?.name}-${pod}`)
     );
   };
-  return (await look.list(CLAIMS)).filter(isLeaving).map(nameOf).find(isNeeded);
+  return (await look.list(CLAIMS)).filter(isTerminating).map(nameOf).find(isNeeded);
 }
 
 function whyNoNodes(facts: Known<Workload, Related>, counts: string): Explanation {

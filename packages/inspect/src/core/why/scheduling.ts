@@ -1,10 +1,11 @@
 /** Why a pod has no node. */
 import type { Deployment, Node, Pod } from '@kubelab/api';
-import { lacksCniPlugin } from '@kubelab/api/conditions';
+import { getCondition, isNodeReady, lacksCniPlugin } from '@kubelab/api/conditions';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
+import { controllerOf } from '@kubelab/api/owners';
+import { isPodReady, isTerminating } from '@kubelab/api/pods';
 import { untolerated } from '@kubelab/api/tolerations';
-import { conditionOf, controllerOf, isLeaving, isReady } from '../objects.ts';
 import {
   type AnyObject,
   because,
@@ -49,7 +50,7 @@ async function rolloutOf(set: AnyObject, look: Lookup): Promise<Unscheduled['rol
   if (deployment === undefined) return undefined;
   const pods = await look.list<Pod>(PODS, selecting(deployment.spec.selector));
   const isNew = ownedBy(set);
-  return { deployment, oldPods: pods.filter((pod) => !isNew(pod) && isReady(pod) && !isLeaving(pod)) };
+  return { deployment, oldPods: pods.filter((pod) => !isNew(pod) && isPodReady(pod) && !isTerminating(pod)) };
 }
 
 export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanation): Explanation {
@@ -64,7 +65,7 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
       next,
     );
   }
-  const scheduled = conditionOf(pod, 'PodScheduled');
+  const scheduled = getCondition(pod.status?.conditions, 'PodScheduled');
   const verdict = scheduled && said('condition PodScheduled', scheduled.message);
   const obstacle =
     awaited !== undefined && awaited.object === undefined
@@ -171,7 +172,7 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
     const { name } = node.metadata;
     const taint = untolerated(node.spec?.taints, spec.tolerations, ['NoSchedule', 'NoExecute']);
     if (lacksCniPlugin(node.status?.conditions)) return INSTALL_CNI_STEP;
-    if (!isReady(node)) return `Start node ${name} with \`kubelab start ${name}\`.`;
+    if (!isNodeReady(node)) return `Start node ${name} with \`kubelab start ${name}\`.`;
     if (node.spec?.unschedulable === true)
       return `Uncordon node ${name} with ${kubectlIn(undefined, 'uncordon', name)}.`;
     if (taint === undefined || taint.key.startsWith('node-role.')) return [];

@@ -2,7 +2,7 @@
 import type { EndpointSlice, Pod, Service } from '@kubelab/api';
 import { isEndpointReady, SERVICE_NAME_LABEL } from '@kubelab/api/endpoints';
 import { labelSetMatcher } from '@kubelab/api/labels';
-import { isReady } from '../objects.ts';
+import { isPodReady } from '@kubelab/api/pods';
 import {
   address,
   because,
@@ -85,7 +85,7 @@ export const serviceRules: Rules<Service, Related> = {
 /** Whether each port of the Service has a ready endpoint. */
 function isServed({ spec }: Service, slices: readonly EndpointSlice[], pods: readonly Pod[] = []): boolean {
   // With this setting, an endpoint is marked ready whatever the state of its pod.
-  if (spec?.publishNotReadyAddresses === true && pods.length > 0 && !pods.some(isReady)) return false;
+  if (spec?.publishNotReadyAddresses === true && pods.length > 0 && !pods.some(isPodReady)) return false;
   const ready = slices.filter(({ endpoints }) => endpoints?.some((endpoint) => isEndpointReady(endpoint)));
   const names = new Set(ready.flatMap(({ ports }) => ports ?? []).map(({ name = '' }) => name));
   return ready.length > 0 && (spec?.ports ?? []).every(({ name = '' }) => names.has(name));

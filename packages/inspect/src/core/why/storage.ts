@@ -7,9 +7,10 @@ import type {
   PodTemplateSpec,
   StorageClass,
 } from '@kubelab/api';
+import { isNodeReady } from '@kubelab/api/conditions';
 import { nodeSelectorMatcher } from '@kubelab/api/node-affinity';
+import { isTerminating } from '@kubelab/api/pods';
 import { compareQuantities } from '@kubelab/api/quantity';
-import { isLeaving, isReady } from '../objects.ts';
 import {
   because,
   CHECK_CONTROLLER,
@@ -75,7 +76,8 @@ export const claimRules: Rules<PersistentVolumeClaim, Related> = {
           'Create a PersistentVolume with that name for the same storage.',
         );
       const volume = facts.awaited?.object;
-      const state = volume !== undefined && isLeaving(volume) ? 'is marked for deletion' : 'cannot be used';
+      const state =
+        volume !== undefined && isTerminating(volume) ? 'is marked for deletion' : 'cannot be used';
       if (awaited !== undefined)
         return through(`${title(facts)} is bound, but its volume ${state}.`, awaited);
       return (
@@ -103,7 +105,7 @@ export function blocksScheduling(facts: Facts): boolean {
   const claim = facts as Claim;
   return (
     facts.object === undefined ||
-    isLeaving(claim.object) ||
+    isTerminating(claim.object) ||
     (claim.object.status?.phase !== 'Bound' && !waitsForPod(claim))
   );
 }
@@ -282,7 +284,7 @@ export const volumeRules: Rules<PersistentVolume, { nodes: readonly Node[] }> = 
         next,
       );
     }
-    const down = nodes?.[0] === undefined || nodes.some(isReady) ? undefined : whyNotReady(nodes[0]);
+    const down = nodes?.[0] === undefined || nodes.some(isNodeReady) ? undefined : whyNotReady(nodes[0]);
     if (down !== undefined) return through(`${title(facts)} is on a node that is down.`, down);
     if (status?.phase !== 'Bound' && status?.phase !== 'Available')
       return because('starting', `${title(facts)} is not available yet.`, evidence, CHECK_CONTROLLER);

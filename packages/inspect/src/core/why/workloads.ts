@@ -1,6 +1,6 @@
 /** Finds the workload that should provide the pods that another object lacks. */
 import type { PodTemplateSpec } from '@kubelab/api';
-import { controllerOf } from '../objects.ts';
+import { controllerOf } from '@kubelab/api/owners';
 import {
   type AnyObject,
   address,

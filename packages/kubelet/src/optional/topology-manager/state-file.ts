@@ -1,3 +1,4 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { readState, replaceFile } from '../../files.ts';
 
 interface PolicyState {
@@ -29,7 +30,7 @@ export class StateFile<State extends PolicyState> {
       restore?.(state);
     } catch (error) {
       const todo = `please drain this node and delete the ${this.#manager} checkpoint file "${this.#path}" before restarting Kubelet`;
-      throw new Error(`could not restore state from checkpoint: ${(error as Error).message}, ${todo}`, {
+      throw new Error(`could not restore state from checkpoint: ${errorMessage(error)}, ${todo}`, {
         cause: error,
       });
     }

@@ -6,11 +6,11 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EndpointSlice, KubeObject, Lease, Node, PersistentVolume, Pod } from '@kubelab/api';
+import { isPodReady } from '@kubelab/api/pods';
 import {
   EVENTS,
   hasEnded,
   isLeftAlone,
-  isReady,
   LEASES,
   nodeOf,
   NODES,
@@ -162,7 +162,7 @@ function keepsRunning(key: string, { saved, live, restart }: Comparison): boolea
     then.metadata.deletionTimestamp === now.metadata.deletionTimestamp &&
     isDeepStrictEqual(then.spec, now.spec) &&
     hasEnded(then) === hasEnded(now) &&
-    (isReady(now) || !isReady(then)) &&
+    (isPodReady(now) || !isPodReady(then)) &&
     restarts(now) <= restarts(then)
   );
 }

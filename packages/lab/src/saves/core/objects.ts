@@ -67,18 +67,6 @@ export function under(prefix: string, objects: Objects): [string, Stored][] {
   return [...objects].filter(([key]) => key.startsWith(prefix));
 }
 
-interface WithConditions {
-  readonly status?:
-    | { readonly conditions?: readonly { readonly type: string; readonly status: string }[] | undefined }
-    | undefined;
-}
-
-export function isReady(object: WithConditions | undefined): boolean {
-  return (
-    object?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
-  );
-}
-
 export function hasEnded({ status }: Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }

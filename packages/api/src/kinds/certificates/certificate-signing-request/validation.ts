@@ -1,5 +1,5 @@
 /** Validates requests for certificates, decisions about them, and what signers answer (`pkg/apis/certificates/validation`). */
-import { attempt } from '@kubelab/component-base';
+import { attempt, errorMessage } from '@kubelab/component-base';
 import {
   duplicate,
   forbidden,
@@ -91,7 +91,7 @@ function requestProblem(base64: string): string | undefined {
     const request = certificateRequestOfPem(Buffer.from(base64, 'base64').toString('latin1'));
     return request.signatureProblem();
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   }
 }
 

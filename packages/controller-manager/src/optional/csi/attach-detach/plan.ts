@@ -2,7 +2,7 @@ import {
   attachedVolumeName,
   attachmentName,
   type CSIDriver,
-  isConditionTrue,
+  isNodeReady,
   isPodTerminal,
   type Node,
   type PersistentVolume,
@@ -90,9 +90,7 @@ export function holdsVolumes(pod: CachedPod, node: Cached<Node> | undefined, now
   if (deletionTimestamp === undefined) return true;
   if (node === undefined) return false;
   if (node.spec.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true) return false;
-  return (
-    isConditionTrue(node.status?.conditions, 'Ready') || nowMs - Date.parse(deletionTimestamp) < UNMOUNT_MS
-  );
+  return isNodeReady(node) || nowMs - Date.parse(deletionTimestamp) < UNMOUNT_MS;
 }
 
 type AttachedVolume = { readonly name: string; readonly devicePath: string };
