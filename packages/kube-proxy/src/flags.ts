@@ -39,6 +39,17 @@ export const flags = {
     default: 0,
     description: "how long a TCP connection in the state CLOSE_WAIT is tracked; 0 keeps the kernel's setting",
   },
+  'healthz-bind-address': {
+    type: 'string',
+    default: '',
+    description: 'IP:PORT for /healthz and /livez over plain HTTP; nodes use 0.0.0.0:10256',
+  },
+  'metrics-bind-address': {
+    type: 'string',
+    default: '',
+    description:
+      'IP:PORT for /metrics and /proxyMode over plain HTTP, without authentication; nodes use 127.0.0.1:10249',
+  },
   ...servingFlags(10_249),
 } as const satisfies FlagSpecs;
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { serveObjects } from '@kubelab/client/testing';
 import { silentLogger, startMember } from '@kubelab/component-base';
+import { freePort } from '@kubelab/component-base/testing';
 import { kubeProxy } from './member.ts';
 
 // The members find no program but an `nft` that keeps its scripts, so the machine's rules are not touched.
@@ -47,4 +48,27 @@ test('the mode ipvs does not start without IPVS or with an unknown scheduler, an
     /(no IPVS|needs the program ipvsadm).*"--proxy-mode nftables"/,
   );
   await assert.rejects(start('none', '--proxy-mode=ipvs', '--ipvs-scheduler=best'), /best is not known/);
+});
+
+test('the plain HTTP ports report the health and the mode, and the health port has no metrics', async (t) => {
+  const [health, local] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
+  const startedMs = Date.now();
+  const member = await start(
+    await serveObjects(t, {}),
+    `--healthz-bind-address=${health}`,
+    `--metrics-bind-address=${local}`,
+  );
+  try {
+    const body = (await (await fetch(`http://${health}/healthz`)).json()) as {
+      healthy: boolean;
+      lastUpdated: string;
+    };
+    assert.equal(body.healthy, true);
+    assert.ok(Date.parse(body.lastUpdated) >= startedMs);
+    assert.equal((await fetch(`http://${health}/metrics`)).status, 404);
+    assert.equal(await (await fetch(`http://${local}/proxyMode`)).text(), 'nftables');
+    assert.match(await (await fetch(`http://${local}/metrics`)).text(), /kubeproxy_rules_in_place.* 1/);
+  } finally {
+    await member.stop();
+  }
 });

@@ -21,6 +21,7 @@ import { Policies } from './policies.ts';
 import { Proxy } from './proxy.ts';
 import { RuleReports } from './rule-reports.ts';
 import { watchSctp } from './sctp.ts';
+import { serveStatus } from './status-ports.ts';
 
 export const kubeProxy: ComponentOptions<typeof flags> = {
   name: 'kube-proxy',
@@ -59,6 +60,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     const isHealthy = (): boolean => proxies.every((proxy) => proxy.isHealthy);
     const health = new HealthServer({ log, isHealthy });
     onStop(() => health.close());
+    let updatedMs = 0;
     const proxies = chosen.map(
       ({ settings: { family }, mode }) =>
         new Proxy({
@@ -66,7 +68,10 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
           mode,
           family,
           reports: new RuleReports(client, clock, deps.nodeName),
-          onHealth: (checks) => health.follow(checks),
+          onHealth(checks) {
+            updatedMs = clock.now();
+            health.follow(checks);
+          },
           forgetUdp: (endpoints) => forgetUdp(endpoints, family, log),
         }),
     );
@@ -97,6 +102,9 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     const metrics = () => proxyMetrics(proxies);
     const checks = { rules: isHealthy };
     onStop(await serveSecurely({ name: 'kube-proxy', flags, client, clock, log, checks, metrics }));
+    const mode = proxies[0]?.modeName ?? '';
+    const status = { mode, isHealthy, metrics, lastUpdatedMs: () => updatedMs, nowMs: () => clock.now() };
+    onStop(serveStatus(flags, status, log));
     log.info('proxying', Object.fromEntries(proxies.map(({ family, modeName }) => [family, modeName])));
   },
 };

@@ -104,6 +104,8 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'hostname-override': flags.name,
     'node-ip': nodeIp,
     'bind-address': bindAddress,
+    'healthz-bind-address': '0.0.0.0:10256',
+    'metrics-bind-address': '127.0.0.1:10249',
     'cluster-cidr': flags['cluster-cidr'],
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
     'conntrack-tcp-timeout-established': '24h',

@@ -1,0 +1,53 @@
+/** kube-proxy's two plain HTTP ports. Load balancers check a node's health on one, and tools on the node read the other. */
+import { errorMessage, type Logger, METRICS_CONTENT_TYPE } from '@kubelab/component-base';
+import { http } from '@kubelab/component-base/http';
+import type { ProxyFlags } from './flags.ts';
+
+interface Status {
+  readonly mode: string;
+  isHealthy(): boolean;
+  lastUpdatedMs(): number;
+  nowMs(): number;
+  metrics(): string;
+}
+
+type Routes = Readonly<Record<string, () => readonly [code: number, type: string, body: string]>>;
+
+/** Returns a function that closes the ports. */
+export function serveStatus(flags: ProxyFlags, status: Status, log: Logger): () => void {
+  const health = () => {
+    const healthy = status.isHealthy();
+    const body = {
+      lastUpdated: new Date(status.lastUpdatedMs()),
+      currentTime: new Date(status.nowMs()),
+      healthy,
+    };
+    return [healthy ? 200 : 503, 'application/json', JSON.stringify(body)] as const;
+  };
+  const servers = [
+    serve(flags['healthz-bind-address'], { '/healthz': health, '/livez': health }, log),
+    serve(
+      flags['metrics-bind-address'],
+      {
+        '/proxyMode': () => [200, 'text/plain', status.mode],
+        '/metrics': () => [200, METRICS_CONTENT_TYPE, status.metrics()],
+      },
+      log,
+    ),
+  ];
+  return () => servers.forEach((server) => server?.close());
+}
+
+function serve(address: string, routes: Routes, log: Logger) {
+  if (address === '') return undefined;
+  const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  if (port === undefined) throw new Error(`invalid bind address "${address}": expected IP:PORT`);
+  const server = http.createServer(({ url = '' }, response) => {
+    const route = url.startsWith('/') ? routes[url.replace(/\?.*/, '')] : undefined;
+    const [code, type, body] = route?.() ?? [404, 'text/plain', '404 page not found\n'];
+    response.writeHead(code, { 'content-type': type, 'x-content-type-options': 'nosniff' }).end(body);
+  });
+  server.once('error', (error) => log.warn('cannot listen', { address, err: errorMessage(error) }));
+  // As in Go, 0.0.0.0 stands for all addresses of both IP families.
+  return server.listen(Number(port), host === '0.0.0.0' || host === '' ? undefined : host);
+}
