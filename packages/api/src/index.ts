@@ -25,4 +25,6 @@ export * from './indexer.ts';
 export * from './names.ts';
 export * from './quantity.ts';
 export * from './quota/index.ts';
+export * from './helpers/device-classes.ts';
+export type { RelatedObjects } from './kind-rules.ts';
 export * from './selectors/index.ts';

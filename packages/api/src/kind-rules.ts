@@ -4,7 +4,12 @@
  */
 import type { Feature } from '@kubelab/component-base/feature-gates';
 import type { FieldError } from './field-errors.ts';
-import type { ScopedResourceSelectorRequirement } from './generated/types.ts';
+import type {
+  DeviceClass,
+  Pod,
+  ResourceClaim,
+  ScopedResourceSelectorRequirement,
+} from './generated/types.ts';
 import type { DeepReadonly } from './helpers/deep-readonly.ts';
 import type { TablePrinter } from './kinds/shared/table.ts';
 import type { KubeObject } from './meta.ts';
@@ -134,6 +139,13 @@ export type FieldRules<T extends KubeObject = KubeObject> = Readonly<
   Record<string, Method<[object: T], string | number | boolean | undefined>>
 >;
 
+/** The other objects that the usage of a ResourceClaim depends on. Pods and claims are those of its namespace. */
+export interface RelatedObjects {
+  deviceClasses(): readonly DeepReadonly<DeviceClass>[];
+  claims(): readonly DeepReadonly<ResourceClaim>[];
+  pod(name: string): DeepReadonly<Pod> | undefined;
+}
+
 /** How objects count for a ResourceQuota, besides as `count/<resource>`. */
 export interface QuotaRules<T extends KubeObject = KubeObject> {
   /** Default: true. */
@@ -142,7 +154,7 @@ export interface QuotaRules<T extends KubeObject = KubeObject> {
   readonly hasPlainName?: boolean;
   /** The subresource whose updates can increase the usage; empty for the object itself. */
   readonly growsThrough?: string;
-  usage?(object: DeepReadonly<T>, nowMs: number): Record<string, string>;
+  usage?(object: DeepReadonly<T>, nowMs: number, related?: RelatedObjects): Record<string, string>;
   /** Whether `usage` may have this name. */
   concerns?(name: string): boolean;
   isInScope?(object: DeepReadonly<T>, scope: DeepReadonly<ScopedResourceSelectorRequirement>): boolean;

@@ -5,7 +5,7 @@
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { ResourceQuota, ScopedResourceSelectorRequirement } from '../generated/types.ts';
 import type { DeepReadonly } from '../helpers/deep-readonly.ts';
-import type { QuotaRules } from '../kind-rules.ts';
+import type { QuotaRules, RelatedObjects } from '../kind-rules.ts';
 import { clientRulesOf } from '../kinds/client-rules.ts';
 import type { KubeObject } from '../meta.ts';
 import type { MutableResourceList } from './resource-list.ts';
@@ -32,9 +32,14 @@ function countNames(resource: NamedResource): string[] {
 }
 
 /** The usage of the object, by every name that a quota may have. */
-export function quotaUsage(resource: NamedResource, object: Seen, nowMs: number): MutableResourceList {
+export function quotaUsage(
+  resource: NamedResource,
+  object: Seen,
+  nowMs: number,
+  related?: RelatedObjects,
+): MutableResourceList {
   const counts = Object.fromEntries(countNames(resource).map((name) => [name, '1']));
-  return { ...counts, ...quotaOf(resource).usage?.(object, nowMs) };
+  return { ...counts, ...quotaOf(resource).usage?.(object, nowMs, related) };
 }
 
 /** The names in a quota that concern this resource. */

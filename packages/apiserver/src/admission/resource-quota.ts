@@ -2,15 +2,19 @@ import {
   addLists,
   compareQuantities,
   countsUpdates,
+  DeviceClass,
   growth,
   isCounted,
   isInScope,
   type KubeObject,
   maskList,
+  Pod,
   quotaDemand,
   quotaNamesOf,
   quotaUsage,
+  ResourceClaim,
   ResourceQuota,
+  type ResourceList,
   resourceListText,
   semanticEqual,
 } from '@kubelab/api';
@@ -77,10 +81,16 @@ export function resourceQuotaAdmission(deps: {
         await upToDate();
         // envtest has no controllers.
         if (!flags.envtest) await waitForStatus(attributes);
+        const related = {
+          deviceClasses: () => lookup.list(DeviceClass),
+          claims: () => lookup.list(ResourceClaim, namespace),
+          pod: (name: string) => lookup.get(Pod, `${namespace}/${name}`),
+        };
+        const usageOf = (counted: KubeObject) => quotaUsage(resource, counted, clock.now(), related);
         const amend = lookup
           .cache(ResourceQuota)
           .list(`${namespace}/`)
-          .flatMap((entry) => addUsage(entry, attributes, object, clock.now()));
+          .flatMap((entry) => addUsage(entry, attributes, object, usageOf));
         if (amend.length > 0 && !attributes.isDryRun) return { amend, settle } satisfies Charge;
       } catch (error) {
         settle();
@@ -93,7 +103,12 @@ export function resourceQuotaAdmission(deps: {
 }
 
 /** The quota with the object's usage added; empty if the object does not count. Throws 403 if the quota would be exceeded. */
-function addUsage(entry: CacheEntry, attributes: Attributes, object: KubeObject, nowMs: number): Amendment[] {
+function addUsage(
+  entry: CacheEntry,
+  attributes: Attributes,
+  object: KubeObject,
+  usageOf: (object: KubeObject) => ResourceList,
+): Amendment[] {
   const quota = entry.object as ResourceQuota;
   const { resource, old, namespace } = attributes;
   const { hard = {}, used = {} } = quota.status ?? {};
@@ -109,8 +124,8 @@ function addUsage(entry: CacheEntry, attributes: Attributes, object: KubeObject,
       `status unknown for quota: ${name}, resources: ${unknown.toSorted().join(',')}`,
     );
 
-  const before = old !== undefined && isInScope(quota, resource, old) ? quotaUsage(resource, old, nowMs) : {};
-  const asked = maskList(growth(quotaUsage(resource, object, nowMs), before), names);
+  const before = old !== undefined && isInScope(quota, resource, old) ? usageOf(old) : {};
+  const asked = maskList(growth(usageOf(object), before), names);
   if (Object.keys(asked).length === 0) return [];
   const next = addLists(used, asked);
   const exceeded = Object.keys(asked).filter(

@@ -18,8 +18,6 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   CPUManagerPolicyOptions: 'The option `prefer-align-cpus-by-uncorecache` is rejected.',
   CustomCPUCFSQuotaPeriod: `The period is always 100 ms. ${CONFIG} \`cpuCFSQuotaPeriod\`.`,
   DisableCPUQuotaWithExclusiveCPUs: 'Containers with exclusive CPUs keep their CPU quota.',
-  DRAExtendedResource:
-    'A quota on an extended resource counts the requests of pods, but not the devices of ResourceClaims.',
   DRASchedulerFilterTimeout:
     'Allocation stops after 50,000 steps. The scheduler logs a warning if `filterTimeout` is set.',
   EnvFiles: 'The kubelet does not read `fileKeyRef`.',

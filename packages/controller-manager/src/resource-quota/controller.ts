@@ -8,6 +8,7 @@
 import {
   addLists,
   type DeepReadonly,
+  DeviceClass,
   isInScope,
   type KubeObject,
   maskList,
@@ -17,6 +18,8 @@ import {
   Pod,
   quotaNamesOf,
   quotaUsage,
+  type RelatedObjects,
+  ResourceClaim,
   type ResourceList,
   ResourceQuota,
   semanticEqual,
@@ -95,9 +98,10 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       let failure: unknown;
       for (const type of counted) {
         try {
+          const related = type.group === ResourceClaim.group ? await relatedObjects(namespace) : undefined;
           for await (const item of objectsOf(client, type, namespace))
             if (isInScope(quota, type, item))
-              used = addLists(used, maskList(quotaUsage(type, item, clock.now()), names));
+              used = addLists(used, maskList(quotaUsage(type, item, clock.now(), related), names));
         } catch (error) {
           failure = error;
           unknown.push(...quotaNamesOf(type, names));
@@ -116,6 +120,16 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
       return { requeueAfterMs: unserved.length > 0 ? REDISCOVER_MS : RESYNC_MS };
     },
   };
+
+  async function relatedObjects(namespace: string | undefined): Promise<RelatedObjects> {
+    const classes = await client.list(DeviceClass);
+    const claims = await client.list(ResourceClaim, { namespace });
+    return {
+      deviceClasses: () => classes.items,
+      claims: () => claims.items,
+      pod: (name) => pods.get(`${namespace}/${name}`),
+    };
+  }
 
   /**
    * Finds the resources that the names in a quota refer to. `unserved` has the object counts that match no resource, and `unknown` has the

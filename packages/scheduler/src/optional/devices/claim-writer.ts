@@ -1,4 +1,5 @@
 import {
+  EXTENDED_RESOURCE_CLAIM_ANNOTATION,
   type AllocationResult,
   type DeepReadonly,
   isStatus,
@@ -13,7 +14,6 @@ import type { AnyClaim } from './core/types.ts';
 import type { ClaimCache } from './claim-cache.ts';
 
 const FINALIZER = 'resource.kubernetes.io/delete-protection';
-const EXTENDED = 'resource.kubernetes.io/extended-resource-claim';
 const ATTEMPTS_MAX = 5;
 
 interface Deps {
@@ -29,7 +29,7 @@ export function isReservedFor({ status }: AnyClaim, { metadata }: AnyPod): boole
 /** The claim that the scheduler has created for the extended resources of the pod. */
 export function isExtendedClaimOf({ metadata }: AnyClaim, pod: AnyPod): boolean {
   return (
-    metadata.annotations?.[EXTENDED] === 'true' &&
+    metadata.annotations?.[EXTENDED_RESOURCE_CLAIM_ANNOTATION] === 'true' &&
     metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) === true
   );
 }
@@ -102,7 +102,7 @@ export class ClaimWriter {
       metadata: {
         namespace,
         generateName: `${name}-extended-resources-`,
-        annotations: { [EXTENDED]: 'true' },
+        annotations: { [EXTENDED_RESOURCE_CLAIM_ANNOTATION]: 'true' },
         ownerReferences: [owner],
       },
       spec: claim.spec as ResourceClaim['spec'],

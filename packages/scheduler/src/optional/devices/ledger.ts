@@ -4,6 +4,7 @@
  *   DRA-1  a device belongs to one claim at a time, but for claims with adminAccess and for shares of a device
  */
 import {
+  classForResource,
   type AllocationResult,
   type DeepReadonly,
   DeviceClass,
@@ -19,7 +20,6 @@ import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 import { anyChange } from '../../shell/events.ts';
 import { readinessOf } from './core/binding-conditions.ts';
-import { classForResource } from './core/extended-resources.ts';
 import { devicesInUse } from './core/in-use.ts';
 import { newestSlices, poolsFor, withTaints } from './core/pools.ts';
 import {

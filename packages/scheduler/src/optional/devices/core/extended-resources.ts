@@ -9,25 +9,6 @@ import type { AnyDeviceClass } from './types.ts';
 type Container = DeepReadonly<AnyPod['spec']['containers'][number]>;
 type Mapping = PodExtendedResourceClaimStatus['requestMappings'][number];
 
-/** Every class also has this name for its devices. */
-const CLASS_PREFIX = 'deviceclass.resource.kubernetes.io/';
-
-/** The class for an extended resource. If several have its name, the newest one counts. */
-export function classForResource(
-  name: string,
-  classes: readonly AnyDeviceClass[],
-): AnyDeviceClass | undefined {
-  if (!name.includes('/')) return undefined;
-  const implicit = classes.find(({ metadata }) => name === CLASS_PREFIX + metadata.name);
-  const [newest] = classes
-    .filter(({ spec }) => spec.extendedResourceName === name)
-    .toSorted(({ metadata: a }, { metadata: b }) => {
-      if (a.creationTimestamp === b.creationTimestamp) return a.name < b.name ? -1 : 1;
-      return a.creationTimestamp > b.creationTimestamp ? -1 : 1;
-    });
-  return implicit ?? newest;
-}
-
 export interface ExtendedRequests {
   readonly requests: readonly DeviceRequest[];
   /** Which container gets the devices of which request. */
