@@ -1,8 +1,12 @@
 /**
- * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N]`. The lanes are `unit` (fast, nothing installed), `e2e` (real
- * processes, kernels, containers), `all` (both of these), `long` (the thorough tests), `beside` (a lab compared with Kubernetes) and
- * `guest` (in a virtual machine). Words select files by their paths, and `--case` selects tests by their titles.
+ * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N]`. Words select files by their paths, and `--case` selects
+ * tests by their titles. Without a lane it runs what `npm test` runs: the checks, `unit` and `smoke`.
+ *
+ * The lanes are `unit` (needs nothing installed), `smoke` (one real lab), `e2e` (installation, every driver and every component as a real
+ * process), `long` (slow and exhaustive tests), `beside` (a lab compared with Kubernetes) and `guest` (in a virtual machine).
  */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,13 +14,22 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { parseArgs } from 'node:util';
-import { batchesOf, filesOf, type Lane, ROOT, runsAlone, usesEngine } from './test-runner/lanes.ts';
+import {
+  batchesOf,
+  filesOf,
+  hasLongTests,
+  type Lane,
+  ROOT,
+  runsAlone,
+  usesEngine,
+} from './test-runner/lanes.ts';
 import { runProcess } from './test-runner/run-process.ts';
 import { Summary } from './test-runner/summary.ts';
 
 /** No test file takes longer on a machine with two cores, so one that has not ended by then has failed. */
 const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
   unit: 5,
+  smoke: 15,
   e2e: 15,
   long: 60,
   beside: 60,
@@ -27,12 +40,13 @@ const { values: flags, positionals } = parseArgs({
   options: { case: { type: 'string' }, jobs: { type: 'string' } },
   allowPositionals: true,
 });
-const [wanted = 'all', ...words] = positionals;
+const [wanted, ...words] = positionals;
 const summary = new Summary(process.env);
 
 function report(lane: Lane, files: readonly string[]): Readable {
   const limitMs = FILE_MINUTES_MAX[lane] * 60_000;
-  return runProcess(files, summary, { limitMs, isBatch: lane === 'unit', pattern: flags.case });
+  const isThorough = lane === 'long' && files.some(hasLongTests);
+  return runProcess(files, summary, { limitMs, isBatch: lane === 'unit', isThorough, pattern: flags.case });
 }
 
 /** Prints the results while the tests run. */
@@ -40,36 +54,52 @@ async function runInOrder(lane: Lane, files: readonly string[]): Promise<void> {
   for (const file of files) await pipeline(report(lane, [file]), process.stdout, { end: false });
 }
 
-/** Prints the results of each process when it ends. The first job starts with `serial`, whose files would only wait for each other. */
-async function runInParallel(lane: Lane, jobs: number, batches: string[][], serial: string[][] = []) {
+/** Prints the results of each process when it ends. One of the jobs starts only after `busy`, whose place it takes. */
+async function runInParallel(
+  lane: Lane,
+  jobs: number,
+  batches: string[][],
+  busy?: Promise<void>,
+): Promise<void> {
   const queue = batches.values();
-  const work = async (mine: Iterable<string[]>) => {
-    for (const files of mine) process.stdout.write(await text(report(lane, files)));
+  const work = async (startsAfter?: Promise<void>) => {
+    await startsAfter;
+    for (const files of queue) process.stdout.write(await text(report(lane, files)));
   };
-  await Promise.all([
-    work(serial).then(() => work(queue)),
-    ...Array.from({ length: jobs - 1 }, () => work(queue)),
-  ]);
+  await Promise.all([work(busy), ...Array.from({ length: jobs - 1 }, () => work())]);
 }
 
-async function runLane(lane: Lane): Promise<void> {
+async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
   const files = filesOf(lane, words);
   // Unit tests also wait for timers, so one more job than cores keeps the cores busy.
   const jobs = Number(flags.jobs ?? (lane === 'unit' ? availableParallelism() + 1 : 2));
   if (!(jobs > 1) || files.length < 2 || lane === 'beside' || lane === 'guest')
     return runInOrder(lane, files);
-  if (lane === 'unit') return runInParallel(lane, jobs, batchesOf(files));
+  if (lane === 'unit') return runInParallel(lane, jobs, batchesOf(files), busy);
   const { engine = [], other = [] } = Object.groupBy(
     files.filter((file) => !runsAlone(file)).map((file) => [file]),
     (batch) => (batch.some(usesEngine) ? 'engine' : 'other'),
   );
-  await runInParallel(lane, jobs, other, engine);
+  // The files that need the engine would only wait for each other, so one job runs them all.
+  await runInParallel(lane, jobs, other, runInParallel(lane, 1, engine));
   await runInOrder(lane, files.filter(runsAlone));
 }
 
+/**
+ * The smoke test mostly waits, so it runs alongside the rest. Its lab starts during the checks, which have no deadlines that the load could
+ * make them miss.
+ */
+async function runDefault(): Promise<void> {
+  const smoke = runInParallel('smoke', 1, [filesOf('smoke', [])]);
+  const checks = spawn('npm', ['run', '--silent', 'check'], { cwd: ROOT, stdio: 'inherit' });
+  const [code] = await once(checks, 'close');
+  if (code !== 0) summary.fail('npm run check', 'see its output at the top');
+  await runLane('unit', smoke);
+  await smoke;
+}
+
 const isLane = (name: string): name is Lane => name in FILE_MINUTES_MAX;
-const lanes = wanted === 'all' ? ['unit', 'e2e'] : [wanted];
-if (!lanes.every(isLane)) throw new Error(`unknown lane "${wanted}"`);
+if (wanted !== undefined && !isLane(wanted)) throw new Error(`unknown lane "${wanted}"`);
 
 // Each process would otherwise strip the types of all its imports again.
 process.env.NODE_COMPILE_CACHE ??= join(ROOT, 'node_modules/.cache/kubelab');
@@ -80,6 +110,6 @@ process.once('exit', () => rmSync(images, { recursive: true, force: true }));
 // Each call of `run` adds its own listeners to the process and its output.
 for (const emitter of [process, process.stdout]) emitter.setMaxListeners(0);
 
-for (const lane of lanes) await runLane(lane);
+await (wanted === undefined ? runDefault() : runLane(wanted));
 
 process.stdout.write(`${summary.lines().join('\n')}\n`, () => process.exit(summary.hasPassed ? 0 : 1));

@@ -1,5 +1,5 @@
 import { after, before, suite, test } from 'node:test';
-import { Operator, testClientPrograms } from './support/clients.ts';
+import { Operator, testDeploymentTools } from './support/clients.ts';
 import { TestLab } from './support/lab.ts';
 
 /** Runs common client programs, each for its main purpose, on a lab without containers. */
@@ -24,5 +24,5 @@ suite('programs that people have', { timeout: 900_000 }, () => {
     await operator.cleansUp();
   });
 
-  testClientPrograms(lab);
+  testDeploymentTools(lab);
 });

@@ -5,7 +5,7 @@ import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext } from 'node:test';
-import { eventually, freePort, isThorough } from '@kubelab/component-base/testing';
+import { eventually, freePort } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { failedVisit } from '../packages/cli/src/demo/visit.ts';
@@ -24,7 +24,7 @@ import {
 } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { checkReset } from './support/reset-steps.ts';
-import { prerequisite, test } from './support/story.ts';
+import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** Runs `docker compose up` once, in a fresh clone with the line ends of Windows. Compose builds the image there, with BuildKit. */
@@ -189,34 +189,43 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
       );
   };
 
-  test('a Service has an address that answers on this machine, and so do an Ingress, ClusterIPs and pods', async (t) => {
-    await kubectl('expose', 'deployment', 'web', '--port=80', '--target-port=8080', '--type=LoadBalancer');
-    await kubectl('create', 'ingress', 'web', '--rule=shop.kubelab.localhost/*=web:80');
-    const service = ['get', 'service', 'web', '-o'];
-    balancerIp = await eventually(
-      'the Service has an address',
-      async () => (await kubectl(...service, 'jsonpath={.status.loadBalancer.ingress[0].ip}')) || undefined,
-      60_000,
-      200,
-    );
-    await waysInAnswer('at first');
-    const network = await run('docker', ['network', 'inspect', `${PROJECT}_default`, '--format', '{{.Id}}']);
-    const bridge = `br-${network.slice(0, 12)}`;
-    const routes = () => run('ip', ['route', 'show', 'dev', bridge]);
-    await eventually(
-      'this machine has routes',
-      async () => /^10\.96\.0\.0\/16 via/m.test(await routes()),
-      60_000,
-      200,
-    );
-    const clusterIp = await kubectl(...service, 'jsonpath={.spec.clusterIP}');
-    const [pod] = await list<Pod>('pods');
-    // Another lab on this machine may have the same networks, and then the first one is reached.
-    if (!(await run('ip', ['route', 'get', clusterIp])).includes(bridge))
-      return t.diagnostic('ClusterIPs lead to another lab of this machine');
-    assert.match((await answer(clusterIp)) ?? '', /^web-/);
-    assert.match((await answer(`${pod?.status.podIP}:8080`)) ?? '', /^web-/);
-  });
+  prerequisite(
+    'a Service has an address that answers on this machine, and so do an Ingress, ClusterIPs and pods',
+    async (t) => {
+      await kubectl('expose', 'deployment', 'web', '--port=80', '--target-port=8080', '--type=LoadBalancer');
+      await kubectl('create', 'ingress', 'web', '--rule=shop.kubelab.localhost/*=web:80');
+      const service = ['get', 'service', 'web', '-o'];
+      balancerIp = await eventually(
+        'the Service has an address',
+        async () => (await kubectl(...service, 'jsonpath={.status.loadBalancer.ingress[0].ip}')) || undefined,
+        60_000,
+        200,
+      );
+      await waysInAnswer('at first');
+      const network = await run('docker', [
+        'network',
+        'inspect',
+        `${PROJECT}_default`,
+        '--format',
+        '{{.Id}}',
+      ]);
+      const bridge = `br-${network.slice(0, 12)}`;
+      const routes = () => run('ip', ['route', 'show', 'dev', bridge]);
+      await eventually(
+        'this machine has routes',
+        async () => /^10\.96\.0\.0\/16 via/m.test(await routes()),
+        60_000,
+        200,
+      );
+      const clusterIp = await kubectl(...service, 'jsonpath={.spec.clusterIP}');
+      const [pod] = await list<Pod>('pods');
+      // Another lab on this machine may have the same networks, and then the first one is reached.
+      if (!(await run('ip', ['route', 'get', clusterIp])).includes(bridge))
+        return t.diagnostic('ClusterIPs lead to another lab of this machine');
+      assert.match((await answer(clusterIp)) ?? '', /^web-/);
+      assert.match((await answer(`${pod?.status.podIP}:8080`)) ?? '', /^web-/);
+    },
+  );
 
   test("the dashboard's log holds its address, and it acts on this project's containers", async () => {
     const log = await composed('logs', '--no-color', 'dashboard-1');
@@ -242,24 +251,24 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     assert.match(await kubelab('docker', 'node-1', '--', 'images'), /loaded/);
   });
 
-  if (isThorough)
-    test('the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt', () =>
-      checkReset({ kubelab, kubectl }, folder));
+  longTest(
+    'the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt',
+    () => checkReset({ kubelab, kubectl }, folder),
+  );
 
-  if (isThorough)
-    test('commands inject faults into this lab and undo them', async () => {
-      await kubelab('pause', 'scheduler-2');
-      assert.equal((await member('scheduler-2'))?.state, 'paused');
-      await kubelab('resume', 'scheduler-2');
-      await kubelab('cut', 'scheduler-2');
-      assert.equal((await member('scheduler-2'))?.isCut, true);
-      await kubelab('reconnect', 'scheduler-2');
-      await kubelab('stop', 'scheduler-2');
-      assert.equal((await member('scheduler-2'))?.state, 'down');
-      assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
-      assert.match(await kubelab('start'), /is ready/);
-      assert.match(await kubelab('labs'), /compose +running/);
-    });
+  longTest('commands inject faults into this lab and undo them', async () => {
+    await kubelab('pause', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.state, 'paused');
+    await kubelab('resume', 'scheduler-2');
+    await kubelab('cut', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.isCut, true);
+    await kubelab('reconnect', 'scheduler-2');
+    await kubelab('stop', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.state, 'down');
+    assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
+    assert.match(await kubelab('start'), /is ready/);
+    assert.match(await kubelab('labs'), /compose +running/);
+  });
 
   test('commands that would remove or copy parts of this lab name another way, and change no file', async () => {
     const refusals = [
@@ -291,8 +300,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await nodesReady(3);
   });
 
-  if (isThorough)
-    test("the demo outlives docker kill of its counter's node, as Compose's own kubectl shows", async (t) => {
+  longTest(
+    "the demo outlives docker kill of its counter's node, as Compose's own kubectl shows",
+    async (t) => {
       const victim = /the counter on (node-\d)/.exec(await kubelab('demo'))?.[1] ?? '';
       const demoPods = async () =>
         (JSON.parse(await kubectl('get', 'pods', '-n', DEMO_NAMESPACE, '-o', 'json')) as { items: Pod[] })
@@ -322,20 +332,20 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
       await kubelab('start', victim);
       await kubelab('demo', '--remove');
       await nodesReady(3);
-    });
+    },
+  );
 
-  if (isThorough)
-    test('restart keeps the address of the Service', async (t) => {
-      const startMs = performance.now();
-      await composed('restart');
-      await waysInAnswer('after the restart');
-      seconds(t, 'restarted', startMs);
-      const service = ['get', 'service', 'web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'];
-      assert.equal(
-        await eventually('the API answers', () => kubectl(...service).catch(() => undefined), 60_000, 200),
-        balancerIp,
-      );
-    });
+  longTest('restart keeps the address of the Service', async (t) => {
+    const startMs = performance.now();
+    await composed('restart');
+    await waysInAnswer('after the restart');
+    seconds(t, 'restarted', startMs);
+    const service = ['get', 'service', 'web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'];
+    assert.equal(
+      await eventually('the API answers', () => kubectl(...service).catch(() => undefined), 60_000, 200),
+      balancerIp,
+    );
+  });
 
   test('down -v leaves no container, network or volume', async (t) => {
     const kept = folderForLogs(PROJECT);

@@ -9,7 +9,7 @@ import { crowd } from './support/crowd.ts';
 import { TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 
-/** Uses the page as people do, in a real browser with hollow nodes. Tests that need containers are in `dashboard.e2e.test.ts`. */
+/** Uses the page as people do, in a real browser with hollow nodes. Tests that need containers are in `smoke.test.ts`. */
 const browserPath = findBrowser();
 const WAIT_MS = 60_000;
 const PHONE = { width: 390, height: 844 };

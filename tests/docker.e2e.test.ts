@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext } from 'node:test';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { checkControl } from './support/control.ts';
 import { engineMiscounted, reserveEngine, startEngine } from './support/engine.ts';
 import { checkKubectlOfImage } from './support/kubectl-command.ts';
@@ -10,7 +10,7 @@ import { execute, installedKubectls, must, NOT_READY_MS_MAX, TestLab } from './s
 import type { Node, Pod } from './support/objects.ts';
 import { namesIn, recordLab } from './support/recording.ts';
 import { checkReset } from './support/reset-steps.ts';
-import { prerequisite, test } from './support/story.ts';
+import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** A small lab of the `docker` driver: members are containers, and nodes have engines of their own inside. */
@@ -23,7 +23,7 @@ async function unavailable(): Promise<string | false> {
   return reserveEngine();
 }
 
-suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 1_200_000 : 600_000 }, () => {
+suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, () => {
   const lab = new TestLab('dockertest');
   lab.kubectlPath = kubectl ?? '';
   let stopEngine = () => Promise.resolve();
@@ -178,12 +178,14 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
       );
     assert.ok(recording.faults.some(({ members }) => members.includes('controller-manager-1')));
   });
-  if (isThorough)
-    test('the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt', () =>
+  longTest(
+    'the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt',
+    () =>
       checkReset(
         { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },
         lab.home,
-      ));
+      ),
+  );
 
   test('a paused member stands still until it is resumed', async () => {
     await lab.ok(['pause', 'scheduler-1']);
@@ -192,8 +194,9 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
     assert.equal(await stateOf('scheduler-1'), 'running');
   });
 
-  if (isThorough)
-    test('a member that crashes is started again by the engine, one that was killed stays down', async () => {
+  longTest(
+    'a member that crashes is started again by the engine, one that was killed stays down',
+    async () => {
       const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
       const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
       const before = await startedAt();
@@ -205,12 +208,14 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
       assert.equal(await stateOf('scheduler-1'), 'running');
       await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
       await readyPods(4);
-    });
+    },
+  );
 
   // This does not directly follow the test that kills the controller manager, because a new leader waits until it has seen the nodes'
   // heartbeats itself.
-  if (isThorough)
-    test('a node that is cut off goes silent and is shown so, also when it is started anew, until it is reconnected', async () => {
+  longTest(
+    'a node that is cut off goes silent and is shown so, also when it is started anew, until it is reconnected',
+    async () => {
       const isCut = async () =>
         (await lab.status()).members.find(({ name }) => name === 'node-2')?.isCut === true;
       await lab.ok(['cut', 'node-2']);
@@ -232,9 +237,10 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
       assert.ok(!(await isCut()));
       await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
       await readyPods(4);
-    });
+    },
+  );
 
-  test('docker kill of a node moves its pods, and start brings it back clean', async (t) => {
+  prerequisite('docker kill of a node moves its pods, and start brings it back clean', async (t) => {
     const startMs = performance.now();
     await docker('kill', `${lab.name}-node-2`);
     await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), NOT_READY_MS_MAX, 100);
@@ -248,60 +254,57 @@ suite('a lab of containers', { skip: await unavailable(), timeout: isThorough ? 
     seconds(t, 'node back', backMs);
   });
 
-  if (isThorough)
-    test('up makes good what was removed by hand', async () => {
-      await docker('rm', '--force', `${lab.name}-lb-1`, `${lab.name}-controller-manager-1`);
-      await lab.ok(['up', '--nodes', '2', '--apiservers', '1'], { timeoutMs: 240_000 });
-      assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
-    });
+  longTest('up makes good what was removed by hand', async () => {
+    await docker('rm', '--force', `${lab.name}-lb-1`, `${lab.name}-controller-manager-1`);
+    await lab.ok(['up', '--nodes', '2', '--apiservers', '1'], { timeoutMs: 240_000 });
+    assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
+  });
 
-  if (isThorough) {
-    test('a node can be cut off and reconnected while it is frozen or dead', async () => {
-      const hasRules = async () =>
-        (await docker('exec', `${lab.name}-node-2`, 'nft', 'list', 'tables')).includes('kubelab_cut');
-      for (const [fault, mend] of [
-        ['pause', 'resume'],
-        ['kill', 'start'],
-      ] as const) {
-        for (const cable of ['cut', 'reconnect']) {
-          for (const verb of [fault, cable, mend]) await lab.ok([verb, 'node-2']);
-          assert.equal(await hasRules(), cable === 'cut', `${cable} after ${fault}`);
-        }
+  longTest('a node can be cut off and reconnected while it is frozen or dead', async () => {
+    const hasRules = async () =>
+      (await docker('exec', `${lab.name}-node-2`, 'nft', 'list', 'tables')).includes('kubelab_cut');
+    for (const [fault, mend] of [
+      ['pause', 'resume'],
+      ['kill', 'start'],
+    ] as const) {
+      for (const cable of ['cut', 'reconnect']) {
+        for (const verb of [fault, cable, mend]) await lab.ok([verb, 'node-2']);
+        assert.equal(await hasRules(), cable === 'cut', `${cable} after ${fault}`);
       }
-      await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
-    });
+    }
+    await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
+  });
 
-    test('stop and start bring the same cluster back although every address has changed', async (t) => {
-      const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
-      const before = await addresses();
-      await lab.ok(['stop'], { timeoutMs: 120_000 });
-      assert.ok(
-        namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
-        'a stopped lab is recorded',
-      );
-      // Two containers that take the first addresses while the lab is down.
-      const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
-      const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
-      const squatters = [await docker('run', ...squat, '600'), await docker('run', ...squat, '600')];
-      const startMs = performance.now();
-      await lab.ok(['start'], { timeoutMs: 240_000 });
-      const after = await readyPods(4);
-      seconds(t, 'whole lab back', startMs);
-      await docker('rm', '--force', ...squatters.map((id) => id.trim()));
-      assert.ok(!(await addresses()).every((address, i) => address === before[i]), 'addresses are others');
-      assert.deepEqual(new Set(after.map(({ metadata }) => metadata.uid)), pods);
-      const [from] = after;
-      const to = after.find(({ spec }) => spec.nodeName !== from?.spec.nodeName) ?? from;
-      await eventually(
-        'pods reach each other again',
-        async () => (await fromPod(from, `http://${to?.status.podIP}:8080/cgi-bin/who`)) !== '',
-      );
-      await eventually(
-        'the Service answers',
-        async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
-      );
-    });
-  }
+  longTest('stop and start bring the same cluster back although every address has changed', async (t) => {
+    const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
+    const before = await addresses();
+    await lab.ok(['stop'], { timeoutMs: 120_000 });
+    assert.ok(
+      namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
+      'a stopped lab is recorded',
+    );
+    // Two containers that take the first addresses while the lab is down.
+    const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
+    const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
+    const squatters = [await docker('run', ...squat, '600'), await docker('run', ...squat, '600')];
+    const startMs = performance.now();
+    await lab.ok(['start'], { timeoutMs: 240_000 });
+    const after = await readyPods(4);
+    seconds(t, 'whole lab back', startMs);
+    await docker('rm', '--force', ...squatters.map((id) => id.trim()));
+    assert.ok(!(await addresses()).every((address, i) => address === before[i]), 'addresses are others');
+    assert.deepEqual(new Set(after.map(({ metadata }) => metadata.uid)), pods);
+    const [from] = after;
+    const to = after.find(({ spec }) => spec.nodeName !== from?.spec.nodeName) ?? from;
+    await eventually(
+      'pods reach each other again',
+      async () => (await fromPod(from, `http://${to?.status.podIP}:8080/cgi-bin/who`)) !== '',
+    );
+    await eventually(
+      'the Service answers',
+      async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
+    );
+  });
 
   test('kubelab down leaves no container, network or volume', async (t) => {
     const outcome = await lab.kubelab(['down'], { timeoutMs: 120_000 });

@@ -7,11 +7,11 @@ import { after, suite } from 'node:test';
 import { eventually, freePort, isThorough } from '@kubelab/component-base/testing';
 import { CoreV1Api, KubeConfig } from '@kubernetes/client-node';
 import { findProgram } from '../packages/lab/src/tools.ts';
-import { Operator, testClientPrograms } from './support/clients.ts';
+import { Operator, testClientLibraries } from './support/clients.ts';
 import { checkFetchedKubectl, checkInstalledKubectl } from './support/kubectl-command.ts';
 import { installedKubectls, ownName, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
-import { prerequisite, test } from './support/story.ts';
+import { longTest, prerequisite, test } from './support/story.ts';
 import { labTraces } from './support/traces.ts';
 import { repeatSession, sessionsOf } from './support/transcript.ts';
 import { checkWhy } from './why/command.ts';
@@ -20,14 +20,16 @@ import { checkWhy } from './why/command.ts';
 const kubectls = installedKubectls(['1.33', '1.32', '1.31', '1.30', '1.29', '1.28', '1.27']);
 const kubectl = [...kubectls.values()][0];
 
-/** The same members as in the usual lab, in one process. */
+/** `npm run test:long` uses a light lab, which runs the same members in one process. */
 const LIGHT = ['--light', '--nodes=3', '--etcd=3', '--apiservers=2', '--timings=lab'];
-const shape = process.argv[1]?.endsWith('light.long.test.ts') === true ? LIGHT : [];
+const shape = isThorough ? LIGHT : [];
+/** Declares a test that depends on how the members run, and therefore applies to both kinds of lab. */
+const labTest = isThorough ? longTest : test;
 
 const isOnPath = (await findProgram('kubectl')) !== undefined;
 const port = await freePort();
 
-suite('a hollow lab', { timeout: 540_000 }, () => {
+suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout: 540_000 }, () => {
   const lab = new TestLab('hollow');
   lab.kubectlPath = kubectl ?? 'kubectl';
   after(() => lab.remove());
@@ -83,7 +85,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.equal(page.status, 403);
   });
 
-  test("export-logs writes over an earlier export, and over no file of the user's", async () => {
+  labTest("export-logs writes over an earlier export, and over no file of the user's", async () => {
     const folder = join(lab.home, 'logs');
     const own = join(folder, 'pods.json');
     await mkdir(folder);
@@ -114,19 +116,23 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
 
   test('kubelab kubectl fetches kubectl where there is none', () => checkFetchedKubectl(lab));
 
-  test('the demo says what hollow nodes cannot show, sets back what was changed, and goes without a trace', {
-    skip: kubectl === undefined ? 'no kubectl is installed' : false,
-  }, async () => {
-    // A learner may apply what is printed, and change it.
-    await lab.kubectlOk(['apply', '-f', '-'], { input: await lab.ok(['demo', '--print']) });
-    await lab.kubectlOk(['scale', '-n', 'kubelab-demo', 'deployment/front', '--replicas=0']);
-    const said = await lab.ok(['demo']);
-    assert.match(said, /the frontend on node-1, node-2, node-3,[^]*Hollow nodes run no containers/);
-    assert.doesNotMatch(said, /http:/);
-    assert.match(await lab.ok(['demo', '--remove']), /were deleted/);
-    assert.doesNotMatch(await lab.kubectlOk(['get', 'namespaces']), /demo/);
-    assert.match(await lab.ok(['demo', '--remove']), /has no demo/);
-  });
+  labTest(
+    'the demo says what hollow nodes cannot show, sets back what was changed, and goes without a trace',
+    {
+      skip: kubectl === undefined ? 'no kubectl is installed' : false,
+    },
+    async () => {
+      // A learner may apply what is printed, and change it.
+      await lab.kubectlOk(['apply', '-f', '-'], { input: await lab.ok(['demo', '--print']) });
+      await lab.kubectlOk(['scale', '-n', 'kubelab-demo', 'deployment/front', '--replicas=0']);
+      const said = await lab.ok(['demo']);
+      assert.match(said, /the frontend on node-1, node-2, node-3,[^]*Hollow nodes run no containers/);
+      assert.doesNotMatch(said, /http:/);
+      assert.match(await lab.ok(['demo', '--remove']), /were deleted/);
+      assert.doesNotMatch(await lab.kubectlOk(['get', 'namespaces']), /demo/);
+      assert.match(await lab.ok(['demo', '--remove']), /has no demo/);
+    },
+  );
 
   prerequisite(
     'pods run, hollow',
@@ -139,32 +145,43 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     },
   );
 
-  test(
+  labTest(
     'why explains a problem, and its next step fixes it',
     { skip: kubectl === undefined ? 'no kubectl is installed' : false },
     () => checkWhy(lab),
   );
 
-  test('several versions of kubectl run the everyday commands', {
-    skip: kubectl === undefined ? 'no kubectl is installed' : false,
-  }, async () => {
+  async function runEverydayCommands(versions: readonly (readonly [string, string])[]): Promise<void> {
     const [session] = sessionsOf('every-day.txt');
     assert.ok(session !== undefined);
     await Promise.all(
-      [...kubectls]
-        .slice(0, isThorough ? undefined : 2)
-        .map(([version, path]) =>
-          repeatSession(lab, session, { kubectl: path, namespace: `with-${version.replace('.', '-')}` }),
-        ),
+      versions.map(([version, path]) =>
+        repeatSession(lab, session, { kubectl: path, namespace: `with-${version.replace('.', '-')}` }),
+      ),
     );
-  });
+  }
 
-  testClientPrograms(lab);
-
-  if (isThorough)
-    test('an operator in JavaScript goes on when each API server is killed in turn', {
+  test(
+    'the two newest versions of kubectl run the everyday commands',
+    {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
-    }, async (t) => {
+    },
+    () => runEverydayCommands([...kubectls].slice(0, 2)),
+  );
+
+  if (kubectls.size > 2)
+    longTest('older versions of kubectl run the everyday commands', () =>
+      runEverydayCommands([...kubectls].slice(2)),
+    );
+
+  if (!isThorough) testClientLibraries(lab);
+
+  longTest(
+    'an operator in JavaScript goes on when each API server is killed in turn',
+    {
+      skip: kubectl === undefined ? 'no kubectl is installed' : false,
+    },
+    async (t) => {
       const operator = new Operator(lab);
       t.after(() => operator.stop());
       await operator.start();
@@ -182,9 +199,10 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
         await lab.ok(['trace', 'site/one']),
         /kubectl.* begins to delete site\/one[\s\S]* deletes site\/one/,
       );
-    });
+    },
+  );
 
-  test('a node of another folder joins with a token, and leaves', async () => {
+  labTest('a node of another folder joins with a token, and leaves', async () => {
     const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);
     const guest = ownName('guest');
     const { stdout, stderr } = await lab.bare([...command, '--node-name', guest]);
@@ -196,7 +214,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.equal((await lab.bare(['down', '--name', guest])).code, 0);
   });
 
-  test('a paused member answers nothing and goes on when it is resumed', async () => {
+  labTest('a paused member answers nothing and goes on when it is resumed', async () => {
     await lab.ok(['pause', 'etcd-1']);
     assert.equal(await state('etcd-1'), 'paused');
     await lab.ok(['resume', 'etcd-1']);
@@ -206,7 +224,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     );
   });
 
-  test('a killed member stays down until it is started', async () => {
+  labTest('a killed member stays down until it is started', async () => {
     await lab.ok(['kill', 'scheduler-1']);
     await lab.ok(['kill', 'scheduler-1']);
     assert.equal(await state('scheduler-1'), 'down');
@@ -217,36 +235,42 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.match(unknown.stderr, /no member "scheduler-9"[\s\S]*did you mean scheduler-/);
   });
 
-  test('members are pods in kube-system, which show a kill and the return', {
-    skip: kubectl === undefined ? 'no kubectl is installed' : false,
-  }, async () => {
-    const read = async () => (await lab.json<{ items: Pod[] }>(['get', 'pods', '-n', 'kube-system'])).items;
-    const scheduler = async () => {
-      const pod = (await read()).find(({ metadata }) => metadata.name === 'kube-scheduler-2');
-      const [container] = pod?.status.containerStatuses ?? [];
-      return { isReady: container?.ready, restarts: container?.restartCount ?? 0 };
-    };
-    await eventually('all of them are there', async () => (await read()).length === 9, 20_000);
-    assert.ok((await read()).every(({ spec }) => spec.nodeName === 'control-plane'));
-    const log = await lab.kubectlOk(['logs', '-n', 'kube-system', 'kube-scheduler-1', '--tail=2']);
-    assert.match(log, /^(\{.*"component":"scheduler".*\}\n){2}$/);
-    const { restarts } = await scheduler();
-    await lab.ok(['kill', 'scheduler-2']);
-    await eventually('it is seen as down', async () => (await scheduler()).isReady === false, 20_000);
-    await lab.ok(['start', 'scheduler-2']);
-    const isBack = async () => {
-      const now = await scheduler();
-      return now.isReady === true && now.restarts === restarts + 1;
-    };
-    await eventually('it is back, with a restart', isBack, 20_000);
-    await lab.kubectlOk(['delete', 'pod', '-n', 'kube-system', 'kube-scheduler-2']);
-    await eventually('a deleted one comes back with its restarts', isBack, 20_000);
-  });
-
-  if (isThorough)
-    test("kubectl can delete a static pod's mirror and a Node, and both come back as they were", {
+  labTest(
+    'members are pods in kube-system, which show a kill and the return',
+    {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
-    }, async () => {
+    },
+    async () => {
+      const read = async () => (await lab.json<{ items: Pod[] }>(['get', 'pods', '-n', 'kube-system'])).items;
+      const scheduler = async () => {
+        const pod = (await read()).find(({ metadata }) => metadata.name === 'kube-scheduler-2');
+        const [container] = pod?.status.containerStatuses ?? [];
+        return { isReady: container?.ready, restarts: container?.restartCount ?? 0 };
+      };
+      await eventually('all of them are there', async () => (await read()).length === 9, 20_000);
+      assert.ok((await read()).every(({ spec }) => spec.nodeName === 'control-plane'));
+      const log = await lab.kubectlOk(['logs', '-n', 'kube-system', 'kube-scheduler-1', '--tail=2']);
+      assert.match(log, /^(\{.*"component":"scheduler".*\}\n){2}$/);
+      const { restarts } = await scheduler();
+      await lab.ok(['kill', 'scheduler-2']);
+      await eventually('it is seen as down', async () => (await scheduler()).isReady === false, 20_000);
+      await lab.ok(['start', 'scheduler-2']);
+      const isBack = async () => {
+        const now = await scheduler();
+        return now.isReady === true && now.restarts === restarts + 1;
+      };
+      await eventually('it is back, with a restart', isBack, 20_000);
+      await lab.kubectlOk(['delete', 'pod', '-n', 'kube-system', 'kube-scheduler-2']);
+      await eventually('a deleted one comes back with its restarts', isBack, 20_000);
+    },
+  );
+
+  longTest(
+    "kubectl can delete a static pod's mirror and a Node, and both come back as they were",
+    {
+      skip: kubectl === undefined ? 'no kubectl is installed' : false,
+    },
+    async () => {
       const folder = join(lab.folder, 'data/node-1/etc/kubernetes/manifests');
       const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'own', namespace: 'kube-public' } };
       await mkdir(folder, { recursive: true });
@@ -270,74 +294,82 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
       await lab.ok(['start', 'node-3']);
       const isWorker = async () => /worker/.test((await lab.kubectl(['get', 'node', 'node-3'])).stdout);
       await eventually('the node has its role again', isWorker, 60_000);
-    });
+    },
+  );
 
-  test('a killed node is replaced by the others, and takes its kubelet along', {
-    skip: kubectl === undefined ? 'no kubectl is installed' : false,
-  }, async () => {
-    await lab.ok(['kill', 'node-2']);
-    await eventually(
-      'six pods are Ready elsewhere',
-      async () => {
-        const { items } = await lab.json<{ items: Pod[] }>(['get', 'pods']);
-        const ready = items.filter(
-          ({ spec, status }) =>
-            spec.nodeName !== 'node-2' &&
-            status.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True'),
-        );
-        return ready.length === 6;
-      },
-      // Members were killed before, and after that the controller manager waits longer for silent nodes.
-      90_000,
-    );
-    assert.deepEqual(
-      (await labTraces(lab.name)).filter((trace) => trace.includes('/members/node-2/')),
-      [],
-    );
-    await lab.ok(['start', 'node-2']);
-    await lab.kubectlOk(['wait', '--for=condition=Ready', 'node/node-2', '--timeout=20s']);
-  });
+  labTest(
+    'a killed node is replaced by the others, and takes its kubelet along',
+    {
+      skip: kubectl === undefined ? 'no kubectl is installed' : false,
+    },
+    async () => {
+      await lab.ok(['kill', 'node-2']);
+      await eventually(
+        'six pods are Ready elsewhere',
+        async () => {
+          const { items } = await lab.json<{ items: Pod[] }>(['get', 'pods']);
+          const ready = items.filter(
+            ({ spec, status }) =>
+              spec.nodeName !== 'node-2' &&
+              status.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True'),
+          );
+          return ready.length === 6;
+        },
+        // Members were killed before, and after that the controller manager waits longer for silent nodes.
+        90_000,
+      );
+      assert.deepEqual(
+        (await labTraces(lab.name)).filter((trace) => trace.includes('/members/node-2/')),
+        [],
+      );
+      await lab.ok(['start', 'node-2']);
+      await lab.kubectlOk(['wait', '--for=condition=Ready', 'node/node-2', '--timeout=20s']);
+    },
+  );
 
-  test('a member of the store that has lost its data comes back as a learner, and soon has a vote again', async () => {
-    const member = async (name: string) => (await lab.status()).members.find((each) => each.name === name);
-    const write = async (name: string): Promise<void> => {
-      const answer = await fetch(`http://127.0.0.1:${port}/api/v1/namespaces/default/configmaps`, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json' },
-        body: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } }),
+  labTest(
+    'a member of the store that has lost its data comes back as a learner, and soon has a vote again',
+    async () => {
+      const member = async (name: string) => (await lab.status()).members.find((each) => each.name === name);
+      const write = async (name: string): Promise<void> => {
+        const answer = await fetch(`http://127.0.0.1:${port}/api/v1/namespaces/default/configmaps`, {
+          method: 'POST',
+          headers: { 'content-type': 'application/json' },
+          body: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } }),
+        });
+        assert.equal(answer.status, 201, await answer.text());
+      };
+      await lab.ok(['kill', 'etcd-2']);
+      await write('without-etcd-2');
+      await rm(join(lab.folder, 'data', 'etcd-2'), { recursive: true });
+      await lab.ok(['start', 'etcd-2']);
+      const logs = ['etcd-1', 'etcd-3'].map((name) => join(lab.folder, 'logs', `${name}.log`));
+      const said = async (text: string): Promise<boolean> =>
+        (await Promise.all(logs.map((log) => readFile(log, 'utf8')))).some((log) => log.includes(text));
+      await eventually(
+        'its old id is gone',
+        () => said('a member has lost its data: it gets a new id'),
+        20_000,
+      );
+      await eventually('it is promoted', () => said('promoting a learner that keeps up'), 20_000);
+      await eventually('it has a role', async () => {
+        const { role } = (await member('etcd-2')) ?? {};
+        return role === 'follower' || role === 'leader';
       });
-      assert.equal(answer.status, 201, await answer.text());
-    };
-    await lab.ok(['kill', 'etcd-2']);
-    await write('without-etcd-2');
-    await rm(join(lab.folder, 'data', 'etcd-2'), { recursive: true });
-    await lab.ok(['start', 'etcd-2']);
-    const logs = ['etcd-1', 'etcd-3'].map((name) => join(lab.folder, 'logs', `${name}.log`));
-    const said = async (text: string): Promise<boolean> =>
-      (await Promise.all(logs.map((log) => readFile(log, 'utf8')))).some((log) => log.includes(text));
-    await eventually(
-      'its old id is gone',
-      () => said('a member has lost its data: it gets a new id'),
-      20_000,
-    );
-    await eventually('it is promoted', () => said('promoting a learner that keeps up'), 20_000);
-    await eventually('it has a role', async () => {
-      const { role } = (await member('etcd-2')) ?? {};
-      return role === 'follower' || role === 'leader';
-    });
-    // With two of three members left, nothing could be written if etcd-2 did not vote.
-    await lab.ok(['kill', 'etcd-1']);
-    await eventually(
-      'one of the two leads',
-      async () => [(await member('etcd-2'))?.role, (await member('etcd-3'))?.role].includes('leader'),
-      20_000,
-    );
-    await write('with-etcd-2');
-    await lab.ok(['start', 'etcd-1']);
-    await eventually('etcd-1 is back', async () => (await member('etcd-1'))?.role !== undefined, 20_000);
-  });
+      // With two of three members left, nothing could be written if etcd-2 did not vote.
+      await lab.ok(['kill', 'etcd-1']);
+      await eventually(
+        'one of the two leads',
+        async () => [(await member('etcd-2'))?.role, (await member('etcd-3'))?.role].includes('leader'),
+        20_000,
+      );
+      await write('with-etcd-2');
+      await lab.ok(['start', 'etcd-1']);
+      await eventually('etcd-1 is back', async () => (await member('etcd-1'))?.role !== undefined, 20_000);
+    },
+  );
 
-  test('status shows members, nodes and pods, also live', async () => {
+  labTest('status shows members, nodes and pods, also live', async () => {
     const text = await lab.ok(['status']);
     assert.match(text, /etcd-\d +running +leader +term \d+ +index \d+/);
     assert.match(text, /node-1 +Ready/);
@@ -345,7 +377,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.ok(live.stdout.split('\x1b[H').length > 2);
   });
 
-  test('with its supervisor killed the lab says so, and start repairs it', async () => {
+  labTest('with its supervisor killed the lab says so, and start repairs it', async () => {
     const supervisor = (await labTraces(lab.name)).find((trace) =>
       /supervisor(\/src\/main\.ts|\.js)/.test(trace),
     );
@@ -362,7 +394,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     assert.ok((await lab.status()).members.every(({ state: each }) => each === 'running'));
   });
 
-  test('a port that somebody else has taken is named, with a way out', async () => {
+  labTest('a port that somebody else has taken is named, with a way out', async () => {
     await lab.ok(['stop'], { timeoutMs: 60_000 });
     const config = JSON.parse(await readFile(lab.kubeconfig, 'utf8')) as {
       clusters: { cluster: { server: string } }[];
@@ -379,7 +411,7 @@ suite('a hollow lab', { timeout: 540_000 }, () => {
     );
   });
 
-  test('a damaged state is recognised, and down clears it away', async () => {
+  labTest('a damaged state is recognised, and down clears it away', async () => {
     await writeFile(join(lab.folder, 'lab.json'), '{"version":1');
     const refused = await lab.kubelab(['up']);
     assert.equal(refused.code, 1);

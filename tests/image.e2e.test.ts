@@ -3,8 +3,8 @@ import { mkdtempSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, suite, test } from 'node:test';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { after, before, suite } from 'node:test';
+import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import { baseImage } from '../images/base.ts';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
@@ -46,98 +46,113 @@ suite("the members' image", { skip, timeout: 1_800_000 }, () => {
     assert.equal(await inImage('find /kubelab /root /tmp /machine -maxdepth 2 -name "*npmrc" || true'), '');
   });
 
-  for (const builder of isThorough ? ['BuildKit', 'the classic builder'] : ['BuildKit'])
-    test(`${builder} asks the company's mirror of npm through its proxy, with its authority and login`, async () => {
-      const clone = join(folder, builder);
-      await writeFreshClone(clone, '\r\n');
-      const mirror = await startPrivateServer(await addressForContainers());
-      const proxy = await startProxyTo(mirror.host);
-      const logins = new Set<string | undefined>();
-      mirror.server.on('request', ({ headers }, response) => {
-        logins.add(headers.authorization);
-        response.writeHead(404).end();
-      });
-      await mkdir(join(clone, 'images/certs'));
-      await writeFile(join(clone, 'images/certs/Our CA.crt'), `\uFEFF${mirror.authority}`, 'utf16le');
-      await writeFile(join(clone, '.npmrc'), `//${mirror.host}/:_authToken=secret\r\nfetch-retries=0\r\n`);
-      const args = {
-        NODE_BASE: await baseImage(() => undefined),
-        NPM_CONFIG_REGISTRY: `https://${mirror.host}/`,
-        HTTPS_PROXY: proxy.url,
-      };
-      const words = Object.entries(args).flatMap(([name, value]) => ['--build-arg', `${name}=${value}`]);
-      const { stdout, stderr } = await execute(
-        'docker',
-        [
-          'build',
-          '--force-rm',
-          '--target=dependencies',
-          ...words,
-          '-f',
-          join(clone, 'images/Dockerfile'),
-          clone,
-        ],
-        { env: { DOCKER_BUILDKIT: builder === 'BuildKit' ? '1' : '0' }, timeoutMs: 300_000 },
-      );
-      // The mirror has no packages.
-      assert.match(stdout + stderr, /npm error 404/);
-      assert.deepEqual([...logins], ['Bearer secret']);
-      assert.ok(proxy.tunnels > 0);
-    });
+  for (const [builder, declare] of [
+    ['BuildKit', test],
+    ['the classic builder', longTest],
+  ] as const)
+    declare(
+      `${builder} asks the company's mirror of npm through its proxy, with its authority and login`,
+      async () => {
+        const clone = join(folder, builder);
+        await writeFreshClone(clone, '\r\n');
+        const mirror = await startPrivateServer(await addressForContainers());
+        const proxy = await startProxyTo(mirror.host);
+        const logins = new Set<string | undefined>();
+        mirror.server.on('request', ({ headers }, response) => {
+          logins.add(headers.authorization);
+          response.writeHead(404).end();
+        });
+        await mkdir(join(clone, 'images/certs'));
+        await writeFile(join(clone, 'images/certs/Our CA.crt'), `\uFEFF${mirror.authority}`, 'utf16le');
+        await writeFile(join(clone, '.npmrc'), `//${mirror.host}/:_authToken=secret\r\nfetch-retries=0\r\n`);
+        const args = {
+          NODE_BASE: await baseImage(() => undefined),
+          NPM_CONFIG_REGISTRY: `https://${mirror.host}/`,
+          HTTPS_PROXY: proxy.url,
+        };
+        const words = Object.entries(args).flatMap(([name, value]) => ['--build-arg', `${name}=${value}`]);
+        const { stdout, stderr } = await execute(
+          'docker',
+          [
+            'build',
+            '--force-rm',
+            '--target=dependencies',
+            ...words,
+            '-f',
+            join(clone, 'images/Dockerfile'),
+            clone,
+          ],
+          { env: { DOCKER_BUILDKIT: builder === 'BuildKit' ? '1' : '0' }, timeoutMs: 300_000 },
+        );
+        // The mirror has no packages.
+        assert.match(stdout + stderr, /npm error 404/);
+        assert.deepEqual([...logins], ['Bearer secret']);
+        assert.ok(proxy.tunnels > 0);
+      },
+    );
 
-  if (isThorough)
-    test('the classic builder builds a fresh clone, with the page and the bundles', async (t) => {
-      const clone = join(folder, 'whole');
-      await writeFreshClone(clone, '\r\n');
-      await addCompanyFiles(clone);
-      t.after(() => execute('docker', ['rmi', 'kubelab-test:classic']));
-      const base = `--build-arg=NODE_BASE=${await baseImage(() => undefined)}`;
-      const words = [
-        'build',
-        '--force-rm',
-        base,
-        '-t=kubelab-test:classic',
-        `-f=${clone}/images/Dockerfile`,
-        clone,
-      ];
-      must('build', await execute('docker', words, { env: { DOCKER_BUILDKIT: '0' }, timeoutMs: 900_000 }));
-      const script =
-        'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh /kubelab/images/member.sh lb --help';
-      assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
-    });
+  longTest('the classic builder builds a fresh clone, with the page and the bundles', async (t) => {
+    const clone = join(folder, 'whole');
+    await writeFreshClone(clone, '\r\n');
+    await addCompanyFiles(clone);
+    t.after(() => execute('docker', ['rmi', 'kubelab-test:classic']));
+    const base = `--build-arg=NODE_BASE=${await baseImage(() => undefined)}`;
+    const words = [
+      'build',
+      '--force-rm',
+      base,
+      '-t=kubelab-test:classic',
+      `-f=${clone}/images/Dockerfile`,
+      clone,
+    ];
+    must('build', await execute('docker', words, { env: { DOCKER_BUILDKIT: '0' }, timeoutMs: 900_000 }));
+    const script =
+      'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh /kubelab/images/member.sh lb --help';
+    assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
+  });
 
-  for (const runtime of isThorough ? ['docker', 'containerd'] : ['docker'])
-    test(`${runtime} pulls over TLS with a login, by the machine's proxy and private authority`, async (t) => {
-      const lab = new TestLab('pulltest');
-      t.after(() => lab.remove());
-      const registry = await startPrivateServer(await addressForContainers());
-      await serveImages(registry, busybox ?? '', 'ada:s3cret');
-      const proxy = await startProxyTo(registry.host);
-      const authority = join(lab.home, 'company.pem');
-      await writeFile(authority, registry.authority);
-      const size = ['--nodes=1', '--etcd=1', '--apiservers=1'];
-      await lab.ok(['up', '--driver=docker', `--runtime=${runtime}`, ...size], {
-        env: { https_proxy: proxy.url, NODE_EXTRA_CA_CERTS: authority },
-        timeoutMs: 300_000,
-      });
+  for (const [runtime, declare] of [
+    ['docker', test],
+    ['containerd', longTest],
+  ] as const)
+    declare(
+      `${runtime} pulls over TLS with a login, by the machine's proxy and private authority`,
+      async (t) => {
+        const lab = new TestLab('pulltest');
+        t.after(() => lab.remove());
+        const registry = await startPrivateServer(await addressForContainers());
+        await serveImages(registry, busybox ?? '', 'ada:s3cret');
+        const proxy = await startProxyTo(registry.host);
+        const authority = join(lab.home, 'company.pem');
+        await writeFile(authority, registry.authority);
+        const size = ['--nodes=1', '--etcd=1', '--apiservers=1'];
+        await lab.ok(['up', '--driver=docker', `--runtime=${runtime}`, ...size], {
+          env: { https_proxy: proxy.url, NODE_EXTRA_CA_CERTS: authority },
+          timeoutMs: 300_000,
+        });
 
-      await lab.kubectlOk(['run', 'stranger', `--image=${registry.host}/web:gzip`]);
-      await eventually(
-        'a pull without the login is refused',
-        async () =>
-          /no basic auth credentials|401|unauthorized/i.test(await lab.kubectlOk(['get', 'events'])),
-        60_000,
-        500,
-      );
-      const login = [`--docker-server=${registry.host}`, '--docker-username=ada', '--docker-password=s3cret'];
-      await lab.kubectlOk(['create', 'secret', 'docker-registry', 'company', ...login]);
-      const overrides = `--overrides=${JSON.stringify({ spec: { imagePullSecrets: [{ name: 'company' }] } })}`;
-      for (const tag of ['gzip', 'zstd'])
-        await lab.kubectlOk(['run', tag, `--image=${registry.host}/web:${tag}`, overrides]);
-      await lab.kubectlOk(['wait', '--for=condition=Ready', '--timeout=90s', 'pod/gzip', 'pod/zstd']);
-      assert.ok(proxy.tunnels > 0);
-      if (runtime !== 'containerd') return;
-      const socket = `test -S "$(sed -n 's|^runtime-endpoint: unix://||p' /etc/crictl.yaml)"`;
-      await lab.ok(['shell', 'node-1', '--', 'sh', '-c', socket]);
-    });
+        await lab.kubectlOk(['run', 'stranger', `--image=${registry.host}/web:gzip`]);
+        await eventually(
+          'a pull without the login is refused',
+          async () =>
+            /no basic auth credentials|401|unauthorized/i.test(await lab.kubectlOk(['get', 'events'])),
+          60_000,
+          500,
+        );
+        const login = [
+          `--docker-server=${registry.host}`,
+          '--docker-username=ada',
+          '--docker-password=s3cret',
+        ];
+        await lab.kubectlOk(['create', 'secret', 'docker-registry', 'company', ...login]);
+        const overrides = `--overrides=${JSON.stringify({ spec: { imagePullSecrets: [{ name: 'company' }] } })}`;
+        for (const tag of ['gzip', 'zstd'])
+          await lab.kubectlOk(['run', tag, `--image=${registry.host}/web:${tag}`, overrides]);
+        await lab.kubectlOk(['wait', '--for=condition=Ready', '--timeout=90s', 'pod/gzip', 'pod/zstd']);
+        assert.ok(proxy.tunnels > 0);
+        if (runtime !== 'containerd') return;
+        const socket = `test -S "$(sed -n 's|^runtime-endpoint: unix://||p' /etc/crictl.yaml)"`;
+        await lab.ok(['shell', 'node-1', '--', 'sh', '-c', socket]);
+      },
+    );
 });

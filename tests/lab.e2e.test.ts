@@ -4,17 +4,16 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, suite, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import type { Endpoints, EventList, Node, Pod } from './support/objects.ts';
 import { execute, installedKubectls, must, NOT_READY_MS_MAX, TestLab } from './support/lab.ts';
-import { prerequisite, test } from './support/story.ts';
+import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { commandOf, labTraces } from './support/traces.ts';
 
 /** Uses a complete lab of the `netns` driver as a person would: with a real kubectl, real containers and real crashes. */
 const VERSIONS = ['1.30', '1.31', '1.32', '1.33'];
-const installed = [...installedKubectls(VERSIONS)];
-const kubectls = new Map(isThorough ? installed : installed.slice(-1));
+const kubectls = installedKubectls(VERSIONS);
 const busybox = findBusybox();
 
 function unavailable(): string | false {
@@ -98,50 +97,54 @@ suite('a lab in namespaces', { skip: unavailable(), timeout: 900_000 }, () => {
   });
 
   for (const [version, path] of kubectls) {
-    test(`kubectl ${version} gets, creates, applies, describes, scales, logs, executes and deletes`, async () => {
-      const kubectl = async (...words: string[]) =>
-        must(
-          `kubectl ${words.join(' ')}`,
-          await execute(path, ['--kubeconfig', lab.kubeconfig, ...words], { env: { HOME: lab.home } }),
+    const declare = path === newest ? test : longTest;
+    declare(
+      `kubectl ${version} gets, creates, applies, describes, scales, logs, executes and deletes`,
+      async () => {
+        const kubectl = async (...words: string[]) =>
+          must(
+            `kubectl ${words.join(' ')}`,
+            await execute(path, ['--kubeconfig', lab.kubeconfig, ...words], { env: { HOME: lab.home } }),
+          );
+        assert.match(await kubectl('get', 'nodes', '-o', 'wide'), /node-3 +Ready.* containerd:\/\//);
+        assert.match(await kubectl('get', 'pods', '-o', 'wide'), /NOMINATED NODE/);
+        const name = `v${version.replace('.', '-')}`;
+        await kubectl('create', 'namespace', name);
+        await kubectl('create', 'configmap', 'settings', '--from-literal=colour=blue', '-n', name);
+        await kubectl('create', 'deployment', 'one', `--image=${TEST_IMAGE}`, '-n', name);
+        await kubectl('rollout', 'status', 'deployment/one', '-n', name, '--timeout=60s');
+        await kubectl('expose', 'deployment', 'one', '--port=80', '--target-port=8080', '-n', name);
+        await kubectl('scale', 'deployment', 'one', '--replicas=2', '-n', name);
+        await kubectl('rollout', 'status', 'deployment/one', '-n', name, '--timeout=60s');
+        assert.match(await kubectl('describe', 'node', 'node-1'), /Allocated resources:[\s\S]*cpu/);
+        assert.match(await kubectl('get', 'events', '-n', name), /Scheduled|Started/);
+        const pod = (await kubectl('get', 'pods', '-n', name, '-o', 'name')).split('\n')[0] ?? '';
+        assert.match(
+          await kubectl('exec', pod, '-n', name, '--', 'sh', '-c', 'echo hello from $HOSTNAME'),
+          /hello from one-/,
         );
-      assert.match(await kubectl('get', 'nodes', '-o', 'wide'), /node-3 +Ready.* containerd:\/\//);
-      assert.match(await kubectl('get', 'pods', '-o', 'wide'), /NOMINATED NODE/);
-      const name = `v${version.replace('.', '-')}`;
-      await kubectl('create', 'namespace', name);
-      await kubectl('create', 'configmap', 'settings', '--from-literal=colour=blue', '-n', name);
-      await kubectl('create', 'deployment', 'one', `--image=${TEST_IMAGE}`, '-n', name);
-      await kubectl('rollout', 'status', 'deployment/one', '-n', name, '--timeout=60s');
-      await kubectl('expose', 'deployment', 'one', '--port=80', '--target-port=8080', '-n', name);
-      await kubectl('scale', 'deployment', 'one', '--replicas=2', '-n', name);
-      await kubectl('rollout', 'status', 'deployment/one', '-n', name, '--timeout=60s');
-      assert.match(await kubectl('describe', 'node', 'node-1'), /Allocated resources:[\s\S]*cpu/);
-      assert.match(await kubectl('get', 'events', '-n', name), /Scheduled|Started/);
-      const pod = (await kubectl('get', 'pods', '-n', name, '-o', 'name')).split('\n')[0] ?? '';
-      assert.match(
-        await kubectl('exec', pod, '-n', name, '--', 'sh', '-c', 'echo hello from $HOSTNAME'),
-        /hello from one-/,
-      );
-      const failing = await execute(path, [
-        '--kubeconfig',
-        lab.kubeconfig,
-        'exec',
-        pod,
-        '-n',
-        name,
-        '--',
-        'sh',
-        '-c',
-        'exit 7',
-      ]);
-      assert.equal(failing.code, 7);
-      assert.equal(await kubectl('logs', pod, '-n', name), '');
-      await kubectl('delete', 'namespace', name);
-      const gone = await execute(path, ['--kubeconfig', lab.kubeconfig, 'get', 'namespace', name]);
-      assert.match(
-        gone.stderr,
-        new RegExp(`Error from server \\(NotFound\\): namespaces "${name}" not found`),
-      );
-    });
+        const failing = await execute(path, [
+          '--kubeconfig',
+          lab.kubeconfig,
+          'exec',
+          pod,
+          '-n',
+          name,
+          '--',
+          'sh',
+          '-c',
+          'exit 7',
+        ]);
+        assert.equal(failing.code, 7);
+        assert.equal(await kubectl('logs', pod, '-n', name), '');
+        await kubectl('delete', 'namespace', name);
+        const gone = await execute(path, ['--kubeconfig', lab.kubeconfig, 'get', 'namespace', name]);
+        assert.match(
+          gone.stderr,
+          new RegExp(`Error from server \\(NotFound\\): namespaces "${name}" not found`),
+        );
+      },
+    );
   }
 
   test('several documents of YAML or JSON are applied, changed and deleted', async () => {
@@ -295,27 +298,25 @@ spec:
     assert.deepEqual(await containers(), before);
   });
 
-  if (isThorough) {
-    test('thirty pods at once make no node NotReady', async (t) => {
-      const startMs = performance.now();
-      await lab.kubectlOk(['create', 'deployment', 'crowd', `--image=${TEST_IMAGE}`, '--replicas=30']);
-      await eventually(
-        'thirty pods are Ready',
-        async () => {
-          for (const name of ['node-1', 'node-2', 'node-3'])
-            assert.ok(await nodeReady(name), `${name} is NotReady`);
-          return (await alive('app=crowd')).filter(isReady).length === 30;
-        },
-        60_000,
-        250,
-      );
-      seconds(t, 'thirty pods Ready', startMs);
-      const events = await lab.json<EventList>(['get', 'events', '-A']);
-      assert.ok(!events.items.some(({ reason }) => reason === 'NodeNotReady'));
-      await lab.kubectlOk(['delete', 'deployment', 'crowd']);
-      await eventually('they are gone', async () => (await pods('app=crowd')).length === 0, 60_000, 250);
-    });
-  }
+  longTest('thirty pods at once make no node NotReady', async (t) => {
+    const startMs = performance.now();
+    await lab.kubectlOk(['create', 'deployment', 'crowd', `--image=${TEST_IMAGE}`, '--replicas=30']);
+    await eventually(
+      'thirty pods are Ready',
+      async () => {
+        for (const name of ['node-1', 'node-2', 'node-3'])
+          assert.ok(await nodeReady(name), `${name} is NotReady`);
+        return (await alive('app=crowd')).filter(isReady).length === 30;
+      },
+      60_000,
+      250,
+    );
+    seconds(t, 'thirty pods Ready', startMs);
+    const events = await lab.json<EventList>(['get', 'events', '-A']);
+    assert.ok(!events.items.some(({ reason }) => reason === 'NodeNotReady'));
+    await lab.kubectlOk(['delete', 'deployment', 'crowd']);
+    await eventually('they are gone', async () => (await pods('app=crowd')).length === 0, 60_000, 250);
+  });
 
   test('kubectl watches, follows a log and gives a terminal', async () => {
     await lab.kubectlOk([
@@ -437,26 +438,21 @@ spec:
     });
   });
 
-  if (isThorough) {
-    test('without a quorum status names the cause', async () => {
-      await lab.ok(['kill', 'etcd-1', 'etcd-2']);
-      await eventually(
-        'status says that the store has no leader',
-        async () => (await lab.ok(['status'])).includes('The API is not responding: etcd has no leader'),
-        60_000,
-      );
-      await lab.ok(['start', 'etcd-1', 'etcd-2']);
-      await eventually(
-        'the API answers',
-        async () => (await lab.kubectl(['get', 'nodes'])).code === 0,
-        60_000,
-      );
-      await allReady(6, 120_000);
-    });
-  }
+  longTest('without a quorum status names the cause', async () => {
+    await lab.ok(['kill', 'etcd-1', 'etcd-2']);
+    await eventually(
+      'status says that the store has no leader',
+      async () => (await lab.ok(['status'])).includes('The API is not responding: etcd has no leader'),
+      60_000,
+    );
+    await lab.ok(['start', 'etcd-1', 'etcd-2']);
+    await eventually('the API answers', async () => (await lab.kubectl(['get', 'nodes'])).code === 0, 60_000);
+    await allReady(6, 120_000);
+  });
 
-  for (const kind of isThorough ? ['apiserver', 'scheduler', 'controller-manager'] : ['apiserver']) {
-    test(`with a ${kind} killed the cluster keeps working`, async () => {
+  for (const kind of ['apiserver', 'scheduler', 'controller-manager']) {
+    const declare = kind === 'apiserver' ? test : longTest;
+    declare(`with a ${kind} killed the cluster keeps working`, async () => {
       const { members } = await lab.status();
       const victim =
         members.find((member) => member.kind === kind && member.role === 'leader') ??
@@ -511,48 +507,39 @@ spec:
     assert.ok(await nodeReady('node-4'));
   });
 
-  if (isThorough)
-    test('stop and start bring the same cluster back', async (t) => {
-      const uids = new Set(
+  longTest('stop and start bring the same cluster back', async (t) => {
+    const uids = new Set(
+      (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(({ metadata }) => metadata.uid),
+    );
+    const podUids = (await allReady(6)).map(({ metadata }) => metadata.uid);
+    await lab.ok(['stop'], { timeoutMs: 120_000 });
+    assert.ok((await lab.status()).members.every(({ state }) => state === 'down'));
+    await delay(5000);
+    const startMs = performance.now();
+    await lab.ok(['start'], { timeoutMs: 240_000 });
+    const after = await allReady(6, 90_000);
+    seconds(t, 'whole lab back', startMs);
+    assert.deepEqual(
+      new Set(
         (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(({ metadata }) => metadata.uid),
-      );
-      const podUids = (await allReady(6)).map(({ metadata }) => metadata.uid);
-      await lab.ok(['stop'], { timeoutMs: 120_000 });
-      assert.ok((await lab.status()).members.every(({ state }) => state === 'down'));
-      await delay(5000);
-      const startMs = performance.now();
-      await lab.ok(['start'], { timeoutMs: 240_000 });
-      const after = await allReady(6, 90_000);
-      seconds(t, 'whole lab back', startMs);
-      assert.deepEqual(
-        new Set(
-          (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(
-            ({ metadata }) => metadata.uid,
-          ),
-        ),
-        uids,
-      );
-      assert.deepEqual(
-        after.map(({ metadata }) => metadata.uid).toSorted(),
-        podUids.toSorted(),
-        'nothing was evicted',
-      );
-      const events = await lab.json<EventList>(['get', 'events', '-A']);
-      t.diagnostic(`${events.items.length} events kept`);
-      const [pod] = after;
-      await eventually(
-        'the Service answers again',
-        async () =>
-          (await inPod(
-            pod?.metadata.name ?? '',
-            'timeout',
-            '3',
-            'wget',
-            '-qO-',
-            'http://web/cgi-bin/who',
-          )) !== '',
-      );
-    });
+      ),
+      uids,
+    );
+    assert.deepEqual(
+      after.map(({ metadata }) => metadata.uid).toSorted(),
+      podUids.toSorted(),
+      'nothing was evicted',
+    );
+    const events = await lab.json<EventList>(['get', 'events', '-A']);
+    t.diagnostic(`${events.items.length} events kept`);
+    const [pod] = after;
+    await eventually(
+      'the Service answers again',
+      async () =>
+        (await inPod(pod?.metadata.name ?? '', 'timeout', '3', 'wget', '-qO-', 'http://web/cgi-bin/who')) !==
+        '',
+    );
+  });
 
   test('kubelab down leaves nothing behind', async () => {
     assert.notDeepEqual(await labTraces(lab.name), []);

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, suite } from 'node:test';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { isRunning } from '../packages/learn/src/records.ts';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
 import { must, ROOT, TestLab } from './support/lab.ts';
 import { lessonsUnavailable } from './support/lessons.ts';
-import { prerequisite, test } from './support/story.ts';
+import { longTest, prerequisite, test } from './support/story.ts';
 
 const WAIT_MS = 120_000;
 const browserPath = findBrowser();
@@ -145,8 +145,9 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.match(must('status', await inside('kubelab status')), /scheduler-1 +down/);
   });
 
-  if (isThorough)
-    test('the terminal works without the API, and "again" makes the members, the cluster, the files and the processes new', async () => {
+  longTest(
+    'the terminal works without the API, and "again" makes the members, the cluster, the files and the processes new',
+    async () => {
       const leave = `mkdir /${lab.name}; touch /tmp/left; (sleep 987 >/dev/null 2>&1 &); echo hi | ssh node01 'cat; hostname'`;
       const broken = await inside(`${leave}; kubelab kill apiserver-1; kubelab status | grep apiserver`);
       assert.match(must('the faults', broken), /^hi\nnode01\napiserver-1 killed\n +apiserver-1 +down/);
@@ -156,7 +157,8 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
         `ls -d /${lab.name} /tmp/left; grep -l '98[7]' /proc/*/cmdline; k get cm -o name; cat colour`,
       );
       assert.equal(left.stdout, 'configmap/kube-root-ca.crt\nblue');
-    });
+    },
+  );
 
   test('a lesson is played through the page', {
     skip: browserPath === undefined && 'no Chromium on PATH',

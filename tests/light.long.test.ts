@@ -5,9 +5,6 @@ import { after, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
 
-// The tests of hollow labs take a light one when this file runs them.
-await import('./hollow.e2e.test.ts');
-
 const [kubectl] = installedKubectls(['1.33']).values();
 
 suite('a light lab', { timeout: 540_000, skip: kubectl === undefined && 'no kubectl is installed' }, () => {

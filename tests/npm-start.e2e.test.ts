@@ -1,22 +1,20 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { isThorough } from '@kubelab/component-base/testing';
+import { longTest, test } from '@kubelab/component-base/testing';
 import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from './support/clone.ts';
 import { execute, must, TestLab } from './support/lab.ts';
 
 /** Each Node with an npm that comes with it, or came with its distribution's package. */
-const VERSIONS = isThorough
-  ? [
-      ['18.19.0', '9.2.0'],
-      ['22.11.0', '10.9.0'],
-      ['24.4.0', '11.4.2'],
-    ]
-  : [['18.20.8', '10.8.2']];
+const VERSIONS = [
+  ['18.20.8', '10.8.2', test],
+  ['18.19.0', '9.2.0', longTest],
+  ['22.11.0', '10.9.0', longTest],
+  ['24.4.0', '11.4.2', longTest],
+] as const;
 
-for (const [node = '', npm = ''] of VERSIONS)
-  test(`npm start brings up a lab in a fresh clone with Node ${node} and npm ${npm}`, async (t) => {
+for (const [node, npm, declare] of VERSIONS)
+  declare(`npm start brings up a lab in a fresh clone with Node ${node} and npm ${npm}`, async (t) => {
     const lab = new TestLab('npmstart');
     t.after(() => lab.remove());
     const clone = join(lab.home, 'My Projects', 'kube lab');

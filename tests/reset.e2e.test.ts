@@ -3,16 +3,17 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, before, suite, test } from 'node:test';
+import { after, before, suite, type TestContext } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { KubeConfig, type KubernetesObject, makeInformer } from '@kubernetes/client-node';
 import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from './support/damage.ts';
 import { ROOT, TestLab } from './support/lab.ts';
 import { APPS, CORE, DEFINITIONS, definitionOf, SavedLab, TABS, WAIT_MS } from './support/saved-lab.ts';
+import { longTest, prerequisite, test } from './support/story.ts';
 
 const DAMAGE = { ...OF_OBJECTS, ...OF_THE_API, ...OF_MEMBERS } satisfies Record<string, Damage>;
-/** Each kind of damage occurs once, and the quick run takes every third round. `reset.long.test.ts` mixes them by chance. */
+/** Each kind of damage occurs at least once. `reset.long.test.ts` mixes them at random. */
 const ROUNDS: readonly (readonly (keyof typeof DAMAGE)[])[] = [
   ['scaled', 'ConfigMap replaced', 'Secret changed', 'pod labelled'],
   ['Deployment deleted', 'owner deleted', 'pod failed', 'member paused'],
@@ -63,7 +64,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     await lab.assertContents(saved, 'after the restart of all pods');
   });
 
-  test("the JavaScript client's informers go through resets after damage, and end each with the right cache", async (t) => {
+  async function checkInformers(t: TestContext, isWanted: (round: number) => boolean): Promise<void> {
     const config = new KubeConfig();
     config.loadFromFile(lab.kubeconfig);
     let isOver = false;
@@ -89,7 +90,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
       return Promise.all(informers.map(({ informer }) => informer.stop()));
     });
     for (const [round, names] of ROUNDS.entries()) {
-      if (!isThorough && round % 3 !== 0) continue;
+      if (!isWanted(round)) continue;
       for (const name of names) await DAMAGE[name](lab, (things) => things[round % things.length] as never);
       const said = await reset(`after ${names.join(', ')}`);
       assert.equal(said.includes('rebuilding etcd'), /store/.test(names.join()), said);
@@ -104,7 +105,15 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     assert.ok(
       (await lab.status()).members.every(({ state, isCut }) => state === 'running' && isCut !== true),
     );
-  });
+  }
+
+  test("the JavaScript client's informers have the right cache after each reset (every third round of damage)", (t) =>
+    checkInformers(t, (round) => round % 3 === 0));
+
+  longTest(
+    "the JavaScript client's informers have the right cache after each reset (the other rounds)",
+    (t) => checkInformers(t, (round) => round % 3 !== 0),
+  );
 
   test('a definition that gets a generation for the second time is served with its new schema', async () => {
     for (const field of ['first', 'second']) {
@@ -144,26 +153,29 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     await lab.assertContents(saved, 'after a killed reset');
   });
 
-  test('nodes that were added go, and one that was removed is back with the files of its claim', async () => {
-    const nodeOf = async (pod: string) =>
-      (await lab.ask<{ spec: { nodeName: string } }>('GET', `${CORE}/pods/${pod}`)).spec.nodeName;
-    const node = await nodeOf('db-0');
-    const volumes = join(lab.folder, 'data', node, 'kubelet/volumes');
-    const file = join(volumes, (await readdir(volumes))[0] ?? '', 'rows');
-    await writeFile(file, 'one');
-    await lab.ok(['save', 'shop']);
-    await lab.ok(['up', '--nodes=3']);
-    await lab.ok(['remove', node, '--force', '--delete-data']);
-    await reset('after nodes have changed');
-    const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
-    assert.deepEqual(nodes.map(({ name, state }) => `${name} ${state}`).toSorted(), [
-      'node-1 running',
-      'node-2 running',
-    ]);
-    assert.equal(await readFile(file, 'utf8'), 'one');
-  });
+  prerequisite(
+    'nodes that were added go, and one that was removed is back with the files of its claim',
+    async () => {
+      const nodeOf = async (pod: string) =>
+        (await lab.ask<{ spec: { nodeName: string } }>('GET', `${CORE}/pods/${pod}`)).spec.nodeName;
+      const node = await nodeOf('db-0');
+      const volumes = join(lab.folder, 'data', node, 'kubelet/volumes');
+      const file = join(volumes, (await readdir(volumes))[0] ?? '', 'rows');
+      await writeFile(file, 'one');
+      await lab.ok(['save', 'shop']);
+      await lab.ok(['up', '--nodes=3']);
+      await lab.ok(['remove', node, '--force', '--delete-data']);
+      await reset('after nodes have changed');
+      const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
+      assert.deepEqual(nodes.map(({ name, state }) => `${name} ${state}`).toSorted(), [
+        'node-1 running',
+        'node-2 running',
+      ]);
+      assert.equal(await readFile(file, 'utf8'), 'one');
+    },
+  );
 
-  test('a reset is undone by "before-reset", which a reset that changes nothing keeps', async () => {
+  prerequisite('a reset is undone by "before-reset", which a reset that changes nothing keeps', async () => {
     await lab.ask('POST', `${CORE}/configmaps`, { metadata: { name: 'later' } });
     assert.match(await reset('with an undo'), /To undo this reset, run ".*reset before-reset/);
     assert.doesNotMatch(await reset('a second time'), /undo/);
@@ -173,8 +185,9 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     await lab.assertContents(saved, 'after the undo was undone');
   });
 
-  if (isThorough)
-    test('saves go into a backup, and a reset without a name brings a stopped lab back to how it was when first ready', async (t) => {
+  longTest(
+    'saves go into a backup, and a reset without a name brings a stopped lab back to how it was when first ready',
+    async (t) => {
       const copy = new TestLab('resetcopy');
       t.after(() => copy.remove());
       await lab.ok(['reset']);
@@ -190,7 +203,8 @@ suite('saves and resets', { timeout: 900_000 }, () => {
       assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's etcd is not responding/);
       await lab.ok(['reset']);
       await lab.assertContents(firstReady, 'as when first ready');
-    });
+    },
+  );
 
   test('a save that is missing or has an impossible name is refused in a sentence', async () => {
     const refusal = async (...words: string[]) => {

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite } from 'node:test';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { checkControl } from './support/control.ts';
 import { reserveEngine, startEngine } from './support/engine.ts';
 import { execute, must, ownName } from './support/lab.ts';
-import { prerequisite, test } from './support/story.ts';
+import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
@@ -179,10 +179,21 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
 };
 
 /** Later steps use what these leave behind. */
-const PREREQUISITES = new Set(['up', 'load', 'demo', 'open', 'token', 'join', 'save', 'backup', 'down']);
+const PREREQUISITES = new Set([
+  'up',
+  'load',
+  'demo',
+  'open',
+  'token',
+  'join',
+  'remove',
+  'save',
+  'backup',
+  'down',
+]);
 
-/** These start labs of their own, which other files of `npm test` do too. */
-const THOROUGH = new Set(['learn', 'restore']);
+/** These start labs of their own, which takes long. */
+const LONG = new Set(['learn', 'restore']);
 
 test('every command has a step at a terminal', () => {
   assert.deepEqual(Object.keys(STEPS).toSorted(), Object.keys(COMMANDS).toSorted());
@@ -206,7 +217,9 @@ suite('commands at the terminal of a user who is not root', { skip, timeout: 900
     await stopEngine();
   });
 
-  for (const [command, step] of Object.entries(STEPS))
-    if (isThorough || !THOROUGH.has(command))
-      (PREREQUISITES.has(command) ? prerequisite : test)(command, step);
+  for (const [command, step] of Object.entries(STEPS)) {
+    if (LONG.has(command)) longTest(command, step);
+    else if (PREREQUISITES.has(command)) prerequisite(command, step);
+    else test(command, step);
+  }
 });

@@ -31,7 +31,7 @@ jobs:
       - run: npm run check
 
   linux:
-    name: npm test (${{ matrix.arch }})
+    name: npm test and test:e2e (${{ matrix.arch }})
     needs: check
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
@@ -55,6 +55,8 @@ jobs:
       - run: ./kubelab version
       # Root installs the test tools with apt, and creates the network namespaces of the netns driver.
       - run: sudo --preserve-env=CI,KUBELAB_TEST_MAY_SKIP env "PATH=$PATH" npm test
+      - run: sudo --preserve-env=CI,KUBELAB_TEST_MAY_SKIP env "PATH=$PATH" npm run test:e2e
+        if: ${{ !cancelled() }}
 
   macos:
     name: Hollow and light labs (macOS)

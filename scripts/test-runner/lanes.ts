@@ -1,11 +1,19 @@
 /** Which test files belong to which lane, and which of them may run at the same time. */
 import { globSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 
 export const ROOT = join(import.meta.dirname, '../..');
-export type Lane = 'unit' | 'e2e' | 'long' | 'beside' | 'guest';
+export type Lane = 'unit' | 'smoke' | 'e2e' | 'long' | 'beside' | 'guest';
+
+const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
+
+/** Whether a file of another lane also has tests for the `long` lane. */
+export function hasLongTests(file: string): boolean {
+  return /^import \{[^}]*\blongTest\b/m.test(read(file));
+}
 
 function laneOf(file: string): Lane {
+  if (file === 'tests/smoke.test.ts') return 'smoke';
   if (file.startsWith('tests/beside/')) return 'beside';
   if (file.startsWith('tests/guest/')) return 'guest';
   if (file.endsWith('.long.test.ts')) return 'long';
@@ -16,7 +24,7 @@ function laneOf(file: string): Lane {
 export function filesOf(lane: Lane, words: readonly string[]): string[] {
   return ['tests', 'packages/*/src', 'scripts', 'images', 'bench']
     .flatMap((folder) => globSync(`${folder}/**/*.test.ts`, { cwd: ROOT }).toSorted())
-    .filter((file) => laneOf(file) === lane)
+    .filter((file) => laneOf(file) === lane || (lane === 'long' && hasLongTests(file)))
     .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 }
 
@@ -27,13 +35,9 @@ export function runsAlone(file: string): boolean {
   return RUN_ALONE.test(file);
 }
 
-/** Whether a file, or a test file that it imports, waits for the machine's only Docker engine. */
+/** Whether a file waits for the machine's only Docker engine. */
 export function usesEngine(file: string): boolean {
-  const text = readFileSync(join(ROOT, file), 'utf8');
-  const imported = [...text.matchAll(/import\('(\.[^']+\.test\.ts)'\)/g)];
-  return (
-    text.includes('reserveEngine(') || imported.some(([, path = '']) => usesEngine(join(dirname(file), path)))
-  );
+  return read(file).includes('reserveEngine(');
 }
 
 const BATCH_FILES_MAX = 16;
@@ -44,7 +48,7 @@ const NEEDS_OWN_PROCESS =
 /** Groups the unit tests of each package, because starting a process and loading the package takes longer than most test files do. */
 export function batchesOf(files: readonly string[]): string[][] {
   const groups = Map.groupBy(files, (file) =>
-    NEEDS_OWN_PROCESS.test(readFileSync(join(ROOT, file), 'utf8')) ? file : file.split('/', 2).join('/'),
+    NEEDS_OWN_PROCESS.test(read(file)) ? file : file.split('/', 2).join('/'),
   );
   return [...groups.values()].flatMap((group) =>
     Array.from({ length: Math.ceil(group.length / BATCH_FILES_MAX) }, (_, index) =>

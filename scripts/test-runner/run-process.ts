@@ -10,6 +10,8 @@ export interface ProcessOptions {
   readonly limitMs: number;
   /** Whether the files are loaded by `batch.ts`. Otherwise there is only one. */
   readonly isBatch: boolean;
+  /** Whether a file with tests for two lanes declares its long tests instead of its quick ones. */
+  readonly isThorough?: boolean;
   /** Selects tests by their titles. */
   readonly pattern?: string | undefined;
 }
@@ -28,7 +30,8 @@ export function runProcess(files: readonly string[], summary: Summary, options: 
   return Readable.from(count(name, summary, eventsOf(files, options))).pipe(new spec());
 }
 
-async function* eventsOf(files: readonly string[], { limitMs, isBatch, pattern }: ProcessOptions) {
+async function* eventsOf(files: readonly string[], options: ProcessOptions) {
+  const { limitMs, isBatch, isThorough = false, pattern } = options;
   const paths = files.map((file) => resolve(ROOT, file));
   const stopping = new AbortController();
   const running = new Set<string>();
@@ -42,6 +45,7 @@ async function* eventsOf(files: readonly string[], { limitMs, isBatch, pattern }
     ...(isBatch ? { files: [BATCH], argv: paths } : { files: paths }),
     ...(pattern === undefined ? {} : { testNamePatterns: [new RegExp(pattern)] }),
     cwd: ROOT,
+    env: { ...process.env, KUBELAB_TEST_THOROUGH: isThorough ? '1' : '0' },
     signal: stopping.signal,
   });
   for await (const event of events) {

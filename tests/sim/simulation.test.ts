@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { describe, test } from 'node:test';
-import { isThorough } from '@kubelab/component-base/testing';
+import { describe } from 'node:test';
+import { longTest, test } from '@kubelab/component-base/testing';
 import { simulate } from './simulation.ts';
 import { guardGlobals } from './world/guard.ts';
 import { Timeline } from './world/timeline.ts';
 
 /** Set `SIM_SEEDS=20000` to run for a whole night. */
-const SEEDS = Number(process.env['SIM_SEEDS'] ?? (isThorough ? 30 : 10));
+const SEEDS = Number(process.env['SIM_SEEDS'] ?? 10);
 const FIRST_SEED = Number(process.env['SIM_FIRST_SEED'] ?? 1);
 const EVENTS = Number(process.env['SIM_EVENTS'] ?? 6000);
 
@@ -26,12 +26,18 @@ describe('the store under simulated misfortune', () => {
     assert.notEqual(one.digest, other.digest);
   });
 
-  test(`${SEEDS} seeds keep every promise, and recover`, async () => {
+  test(`${SEEDS} seeds keep every invariant, and the cluster recovers`, () => runSeeds(FIRST_SEED, SEEDS));
+
+  longTest('20 more seeds keep every invariant, and the cluster recovers', () =>
+    runSeeds(FIRST_SEED + SEEDS, 20),
+  );
+
+  async function runSeeds(first: number, count: number): Promise<void> {
     let answered = 0;
     let events = 0;
     let leaders = 0;
     let lost = 0;
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+    for (let seed = first; seed < first + count; seed++) {
       try {
         const result = await simulate({ seed, eventCount: EVENTS });
         answered += result.answeredCount;
@@ -45,11 +51,11 @@ describe('the store under simulated misfortune', () => {
       }
     }
     // With fewer requests the run would test nothing.
-    assert.ok(answered > 50 * SEEDS, `${answered} requests were answered`);
-    assert.ok(events > 30 * SEEDS, `${events} watch events`);
-    assert.ok(lost <= 1 + 0.02 * SEEDS, `${lost} clusters were given up`);
-    assert.ok(leaders > SEEDS, `${leaders} terms had a leader`);
-  });
+    assert.ok(answered > 50 * count, `${answered} requests were answered`);
+    assert.ok(events > 30 * count, `${events} watch events`);
+    assert.ok(lost <= 1 + 0.02 * count, `${lost} clusters were given up`);
+    assert.ok(leaders > count, `${leaders} terms had a leader`);
+  }
 
   test('SIM-4 the real clock, timers and chance are refused inside, and back afterwards', () => {
     const real = { setTimeout, setImmediate, now: Date.now, random: Math.random };

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, type TestLab } from './lab.ts';
 
 /**
@@ -141,40 +141,41 @@ function isMissing(title: string, command: string, words: readonly string[]): st
   }
 }
 
-/** Declares one test for each client program, within a suite whose lab is up. */
-export function testClientPrograms(lab: TestLab): void {
-  const env = () => ({ KUBECONFIG: lab.kubeconfig, HOME: lab.home });
+const envOf = (lab: TestLab) => ({ KUBECONFIG: lab.kubeconfig, HOME: lab.home });
 
+/** Declares the tests of the Python and Ruby clients, within a suite whose lab is up. */
+export function testClientLibraries(lab: TestLab): void {
   test('python3-kubernetes creates, watches, scales and deletes', {
     skip: isMissing('python3-kubernetes', PYTHON_PATH, ['-c', 'import kubernetes']),
   }, async () => {
-    const run = await execute(PYTHON_PATH, ['-c', PYTHON], { env: env() });
+    const run = await execute(PYTHON_PATH, ['-c', PYTHON], { env: envOf(lab) });
     assert.equal(must('python3', run), 'ready 2\n');
   });
 
   test('ruby-kubeclient creates, watches, patches and deletes', {
     skip: isMissing('ruby-kubeclient', 'ruby', ['-e', "require 'kubeclient'"]),
   }, async () => {
-    const run = await execute('ruby', ['-e', RUBY], { env: env() });
+    const run = await execute('ruby', ['-e', RUBY], { env: envOf(lab) });
     assert.equal(must('ruby', run), 'seen 2, nodes\n');
   });
+}
 
-  if (isThorough)
-    test('a playbook with kubernetes.core brings a Deployment up, waits, and takes it away', {
-      skip: isMissing('ansible (kubernetes.core)', 'ansible-doc', ['kubernetes.core.k8s']),
-    }, async () => {
-      const playbook = join(lab.home, 'playbook.json');
-      await writeFile(playbook, PLAYBOOK);
-      const run = await execute('ansible-playbook', ['-i', 'localhost,', playbook], { env: env() });
-      must('ansible-playbook', run);
-    });
+/** Declares the tests of Ansible and kpt, within a suite whose lab is up. */
+export function testDeploymentTools(lab: TestLab): void {
+  test('a playbook with kubernetes.core brings a Deployment up, waits, and takes it away', {
+    skip: isMissing('ansible (kubernetes.core)', 'ansible-doc', ['kubernetes.core.k8s']),
+  }, async () => {
+    const playbook = join(lab.home, 'playbook.json');
+    await writeFile(playbook, PLAYBOOK);
+    const run = await execute('ansible-playbook', ['-i', 'localhost,', playbook], { env: envOf(lab) });
+    must('ansible-playbook', run);
+  });
 
-  if (isThorough)
-    test('kpt applies a package, waits for it, and prunes what has left it', {
-      skip: isMissing('kpt, which neither Debian nor npm has,', 'kpt', ['version']),
-    }, async () => {
-      const folder = join(lab.home, 'package');
-      const script = `
+  test('kpt applies a package, waits for it, and prunes what has left it', {
+    skip: isMissing('kpt, which neither Debian nor npm has,', 'kpt', ['version']),
+  }, async () => {
+    const folder = join(lab.home, 'package');
+    const script = `
 set -e
 mkdir -p ${folder}; cd ${folder}
 printf 'apiVersion: kpt.dev/v1\\nkind: Kptfile\\nmetadata: {name: package}\\n' > Kptfile
@@ -187,10 +188,10 @@ rm two.yaml
 kpt live apply --reconcile-timeout=60s
 kubectl get configmap -n default -o name | grep kpt-
 kpt live destroy`;
-      const said = must('kpt', await execute('sh', ['-c', `${script} 2>&1`], { env: env() }));
-      assert.match(said, /^configmap\/kpt-one$/m);
-      assert.doesNotMatch(said, /^configmap\/kpt-two$/m);
-    });
+    const said = must('kpt', await execute('sh', ['-c', `${script} 2>&1`], { env: envOf(lab) }));
+    assert.match(said, /^configmap\/kpt-one$/m);
+    assert.doesNotMatch(said, /^configmap\/kpt-two$/m);
+  });
 }
 
 /** An operator with two instances, and a custom resource that it reconciles. */

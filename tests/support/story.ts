@@ -1,8 +1,9 @@
 /**
- * For a file whose tests share one lab. A test that is selected alone first runs the prerequisites that are declared before it, and a
- * prerequisite that fails makes the later tests fail at once.
+ * For a file whose tests share one lab. A test that is selected alone first runs the prerequisites that are declared before it, and so
+ * does a `longTest`. If a prerequisite fails, the later tests fail at once.
  */
-import { test as nodeTest, type TestContext, type TestOptions } from 'node:test';
+import type { TestContext, TestOptions } from 'node:test';
+import * as lanes from '@kubelab/component-base/testing';
 
 type Body = (t: TestContext) => unknown;
 type Arguments = [title: string, body: Body] | [title: string, options: TestOptions, body: Body];
@@ -13,16 +14,21 @@ function normalize(args: Arguments): [string, TestOptions, Body] {
   return args.length === 2 ? [args[0], {}, args[1]] : args;
 }
 
-export function test(...args: Arguments): void {
-  const [title, options, body] = normalize(args);
-  const earlier = [...prerequisites];
-  void nodeTest(title, options, async (t) => {
-    for (const run of earlier) await run(t);
-    await body(t);
-  });
+function withPrerequisites(declare: typeof lanes.test): (...args: Arguments) => void {
+  return (...args) => {
+    const [title, options, body] = normalize(args);
+    const earlier = [...prerequisites];
+    declare(title, options, async (t) => {
+      for (const run of earlier) await run(t);
+      await body(t);
+    });
+  };
 }
 
-/** A test that leaves something that later tests need. */
+export const test = withPrerequisites(lanes.test);
+export const longTest = withPrerequisites(lanes.longTest);
+
+/** A test that sets up something that later tests need. */
 export function prerequisite(...args: Arguments): void {
   const [title, options, body] = normalize(args);
   let result: unknown;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { request as httpsRequest } from 'node:https';
 import { connect as connectHttp2 } from 'node:http2';
-import { after, before, test } from 'node:test';
+import { after, before } from 'node:test';
 import { ConfigMap, isStatus, Pod } from '@kubelab/api';
 import { createClient } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import { foreignCertificate, kubectlVersions, type Lab, startLab } from './testing/lab.ts';
 
 let lab: Lab;
@@ -23,8 +23,9 @@ function client(server: string) {
 }
 
 const versions = await kubectlVersions(['1.27', '1.28', '1.29', '1.30', '1.31', '1.32', '1.33']);
-for (const version of isThorough ? versions : versions.slice(-2)) {
-  test(`kubectl ${version} does an object's whole life`, async () => {
+for (const version of versions) {
+  const declare = versions.slice(-2).includes(version) ? test : longTest;
+  declare(`kubectl ${version} does an object's whole life`, async () => {
     const ns = `v${version.replace('.', '-')}`;
     const run = async (...args: string[]): Promise<string> => {
       const { code, stdout, stderr } = await lab.kubectl(args, { version });
@@ -140,16 +141,21 @@ test('kubectl get -w shows each change as it happens', async () => {
   assert.equal(stdout.split('\n').filter((line) => line.startsWith('seen')).length, 2, stdout);
 });
 
-const INCREMENTS = isThorough ? 100 : 15;
+test('A1 no update is lost when eight writers increment a counter 15 times over both listeners', () =>
+  incrementConcurrently(15));
 
-test('A1 eight writers increment a counter over both listeners, and no increment is lost', async () => {
+longTest('A1 no update is lost when eight writers increment a counter 100 times over both listeners', () =>
+  incrementConcurrently(100),
+);
+
+async function incrementConcurrently(increments: number): Promise<void> {
   const clients = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];
   const ref = { name: 'counter', namespace: 'default' };
   await clients[0]?.create(ConfigMap, { metadata: ref, data: { n: '0' } });
   const writer = async (index: number): Promise<void> => {
     const mine = clients[index % clients.length];
     if (mine === undefined) throw new Error('no client');
-    for (let done = 0; done < INCREMENTS; ) {
+    for (let done = 0; done < increments; ) {
       const found = await mine.get(ConfigMap, ref);
       try {
         await mine.update(ConfigMap, { ...found, data: { n: String(Number(found.data?.['n']) + 1) } });
@@ -160,9 +166,9 @@ test('A1 eight writers increment a counter over both listeners, and no increment
     }
   };
   await Promise.all(Array.from({ length: 8 }, (_, index) => writer(index)));
-  assert.equal((await clients[1]?.get(ConfigMap, ref))?.data?.['n'], String(8 * INCREMENTS));
+  assert.equal((await clients[1]?.get(ConfigMap, ref))?.data?.['n'], String(8 * increments));
   for (const one of clients) one.close();
-});
+}
 
 test('E1 what one listener has written the other reads at once', async () => {
   const [rest, grpc] = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];

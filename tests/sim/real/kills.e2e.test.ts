@@ -1,32 +1,38 @@
-import { test } from 'node:test';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import { ANSWERS_MIN, etcd, ours, report } from '../testing/fault-targets.ts';
 import { killOften } from './faults.ts';
 
 /** Number of kills on every run of the tests; `soak.ts` makes a thousand. */
-const KILLS = Number(process.env['KILLS'] ?? (isThorough ? 50 : 5));
-const KILLS_OF_ETCD = isThorough ? 6 : 3;
+const KILLS = Number(process.env['KILLS'] ?? 5);
 
-for (const [target, kills] of [
-  [ours, KILLS],
-  [etcd, KILLS_OF_ETCD],
+for (const [target, kills, declare] of [
+  [ours, KILLS, test],
+  [etcd, 3, test],
+  [ours, 50, longTest],
+  [etcd, 6, longTest],
 ] as const) {
   const { name, skip } = target;
-  test(`${name}: ${kills} kill -9 of one, two or three members lose no acknowledged write and do none twice`, {
-    skip,
-  }, async (t) => {
-    const trial = await target.start();
-    try {
-      let deaths: ReadonlyMap<string, number> = new Map();
-      const sums = await trial.chapter(async () => {
-        deaths = await killOften(trial, kills);
-        // On a busy machine, a few kills are over before the clients have made enough requests to check.
-        await eventually('enough requests are answered', () => trial.answeredCount > ANSWERS_MIN, 60_000);
-      });
-      t.diagnostic(`killed: ${[...deaths].map(([member, count]) => `${member} ${count} times`).join(', ')}`);
-      report(t, sums);
-    } finally {
-      await trial.stop();
-    }
-  });
+  declare(
+    `${name}: ${kills} kill -9 of one, two or three members lose no acknowledged write and do none twice`,
+    {
+      skip,
+    },
+    async (t) => {
+      const trial = await target.start();
+      try {
+        let deaths: ReadonlyMap<string, number> = new Map();
+        const sums = await trial.chapter(async () => {
+          deaths = await killOften(trial, kills);
+          // On a busy machine, a few kills are over before the clients have made enough requests to check.
+          await eventually('enough requests are answered', () => trial.answeredCount > ANSWERS_MIN, 60_000);
+        });
+        t.diagnostic(
+          `killed: ${[...deaths].map(([member, count]) => `${member} ${count} times`).join(', ')}`,
+        );
+        report(t, sums);
+      } finally {
+        await trial.stop();
+      }
+    },
+  );
 }

@@ -1,5 +1,16 @@
 /**
- * Whether all checks of a suite run. A `*.long.test.ts` imports the suite's file for that, while `npm test` only runs one quick check
- * for each capability.
+ * For a file whose quick and slow tests share their set-up. It normally declares only the quick ones. `npm run test:long` finds it by its
+ * import of `longTest`, and runs it with `KUBELAB_TEST_THOROUGH=1`, which declares only the slow ones.
  */
-export const isThorough = process.argv[1]?.endsWith('.long.test.ts') === true;
+import { test as nodeTest, type TestFn, type TestOptions } from 'node:test';
+
+interface Declare {
+  (title: string, body: TestFn): void;
+  (title: string, options: TestOptions, body: TestFn): void;
+}
+
+const ignore: Declare = () => undefined;
+
+export const isThorough = process.env['KUBELAB_TEST_THOROUGH'] === '1';
+export const test: Declare = isThorough ? ignore : nodeTest;
+export const longTest: Declare = isThorough ? nodeTest : ignore;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { after, afterEach, before, describe, test } from 'node:test';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { after, afterEach, before, describe } from 'node:test';
+import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import type { EtcdClient } from '@kubelab/rpc/client';
 import { bytesOf, prefixEnd, textOf } from '@kubelab/rpc/etcd';
 import { ProcessCluster } from '../testing/processes.ts';
@@ -54,33 +54,31 @@ describe('three processes that are killed', () => {
     await assertSameHash();
   });
 
-  if (isThorough)
-    test('a member that is killed while it catches up recovers', async () => {
-      const follower = await otherThan(await cluster.leader());
-      const writer = startWriter(client, 'c/');
-      for (let round = 0; round < 3; round++) {
-        await cluster.end(follower, 'SIGKILL');
-        const before = writer.acknowledged.length;
-        await eventually('writes', () => writer.acknowledged.length > before + 300);
-        cluster.startMember(follower);
-        await eventually('it answers', async () => {
-          const one = cluster.client([
-            cluster.members.find(({ name }) => name === follower)?.clientUrl ?? '',
-          ]);
-          try {
-            return await one.status(undefined, { timeoutMs: 500 });
-          } finally {
-            one.close();
-          }
-        });
-      }
-      await writer.stop();
-      await assertAllThere(client, 'c/', writer.acknowledged);
-      await assertSameHash();
-    });
+  longTest('a member that is killed while it catches up recovers', async () => {
+    const follower = await otherThan(await cluster.leader());
+    const writer = startWriter(client, 'c/');
+    for (let round = 0; round < 3; round++) {
+      await cluster.end(follower, 'SIGKILL');
+      const before = writer.acknowledged.length;
+      await eventually('writes', () => writer.acknowledged.length > before + 300);
+      cluster.startMember(follower);
+      await eventually('it answers', async () => {
+        const one = cluster.client([cluster.members.find(({ name }) => name === follower)?.clientUrl ?? '']);
+        try {
+          return await one.status(undefined, { timeoutMs: 500 });
+        } finally {
+          one.close();
+        }
+      });
+    }
+    await writer.stop();
+    await assertAllThere(client, 'c/', writer.acknowledged);
+    await assertSameHash();
+  });
 
-  if (isThorough)
-    test('READ-1 WATCH-1 while the leader dies, reads from any member are current, and a watch sees each write once', async () => {
+  longTest(
+    'READ-1 WATCH-1 while the leader dies, reads from any member are current, and a watch sees each write once',
+    async () => {
       const seen: number[] = [];
       const prefix = bytesOf('r/');
       let isCreated = false;
@@ -124,7 +122,8 @@ describe('three processes that are killed', () => {
       );
       watch.close();
       for (const reader of readers) reader.close();
-    });
+    },
+  );
 
   test('SIGTERM of the leader hands leadership over without a gap to speak of', async () => {
     const writer = startWriter(client, 'd/');

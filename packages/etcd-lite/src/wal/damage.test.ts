@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { before, describe, test } from 'node:test';
-import { isThorough } from '@kubelab/component-base/testing';
+import { before, describe } from 'node:test';
+import { longTest, test } from '@kubelab/component-base/testing';
 import { must } from '@kubelab/component-base';
 import { MemoryDisk } from '../testing/memory-disk.ts';
 import { readWal } from './recovery.ts';
@@ -61,11 +61,14 @@ describe('every damage of a log of one segment is noticed', () => {
     disk.files.set(FIRST, good);
   });
 
-  test(`WAL-3 ${isThorough ? 'any' : 'every seventh'} of its ${SEGMENT_BYTES * 8} bits, changed, is damage, or belongs to nothing that was written`, async () => {
+  test('WAL-3 flipping every seventh bit is detected, unless the bit is in unused space', () => flipBits(7));
+
+  longTest('WAL-3 flipping any bit is detected, unless the bit is in unused space', () => flipBits(1));
+
+  async function flipBits(step: number): Promise<void> {
     const file = Buffer.from(good);
     disk.files.set(FIRST, file);
     const counts = { damage: 0, same: 0, different: 0 };
-    const step = isThorough ? 1 : 7;
     for (let bit = 0; bit < SEGMENT_BYTES * 8; bit += step) {
       const at = bit >> 3;
       file[at] = must(good[at]) ^ (1 << (bit & 7));
@@ -80,7 +83,7 @@ describe('every damage of a log of one segment is noticed', () => {
       counts.damage * step > writtenBits * 0.99,
       `${counts.damage} of ${writtenBits} bits that were written`,
     );
-  });
+  }
 
   test('WAL-3 any sector in which nothing is left is damage, but for those of the last record', async () => {
     const lastRecord = good.lastIndexOf(good.subarray(0, 4));

@@ -1,26 +1,37 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, suite, test } from 'node:test';
+import { after, before, suite } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { eventually, isThorough } from '@kubelab/component-base/testing';
+import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import type { Browser, Page } from 'playwright-core';
+import { probeNetns } from '../packages/lab/src/drivers/netns/driver.ts';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Tests the page in a real browser, with real containers. */
+/**
+ * The one lab that `npm test` starts: containers, kubectl, a killed node and the dashboard in a browser. It uses the `netns` driver, which
+ * needs no node image. Where that driver cannot run, the lab has hollow nodes, and the tests that need containers are skipped.
+ */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
 const busybox = findBusybox();
 const browserPath = findBrowser();
+const netns = await probeNetns();
+
+const whyHollow = netns.ok ? busybox === undefined && 'no static busybox is installed' : netns.why;
+const needsContainers = { skip: whyHollow !== false && `the lab has hollow nodes (${whyHollow})` };
+const UP = [
+  'up',
+  `--driver=${whyHollow === false ? 'netns' : 'hollow'}`,
+  '--yes',
+  '--etcd=1',
+  '--apiservers=1',
+];
 
 function unavailable(): string | false {
-  if (browserPath === undefined) return 'no Chromium on PATH; KUBELAB_BROWSER names another browser';
-  if (process.getuid?.() !== 0) return 'needs root for network namespaces';
+  if (browserPath === undefined) return 'no Chromium on PATH; set KUBELAB_BROWSER to use another browser';
   if (kubectl === undefined) return 'no kubectl is installed';
-  if (busybox === undefined) return 'no static busybox is installed';
-  if (!['/usr/sbin/dockerd', '/usr/bin/dockerd'].some(existsSync)) return 'dockerd is not installed';
   return false;
 }
 
@@ -32,8 +43,8 @@ function sorted(names: readonly string[]): string {
   return names.toSorted((a, b) => a.localeCompare(b)).join(' ');
 }
 
-suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
-  const lab = new TestLab('page');
+suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
+  const lab = new TestLab('smoke');
   lab.kubectlPath = kubectl ?? 'kubectl';
   let browser: Browser | undefined;
   let page: Page;
@@ -50,12 +61,12 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     );
 
   before(async () => {
-    await lab.ok(['up', '--driver', 'netns', '--yes', '--etcd', '1', '--apiservers', '1'], {
-      timeoutMs: 240_000,
-    });
-    const archive = join(lab.home, 'web.tar');
-    await writeTestImage(archive, busybox ?? '');
-    await lab.ok(['load', archive]);
+    await lab.ok(UP, { timeoutMs: 240_000 });
+    if (whyHollow === false) {
+      const archive = join(lab.home, 'web.tar');
+      await writeTestImage(archive, busybox ?? '');
+      await lab.ok(['load', archive]);
+    }
     await lab.kubectlOk(['create', 'deployment', 'web', `--image=${TEST_IMAGE}`, '--replicas=6']);
     await lab.kubectlOk(['expose', 'deployment', 'web', '--port=80', '--target-port=8080']);
     await lab.kubectlOk(['rollout', 'status', 'deployment/web', '--timeout=120s']);
@@ -72,6 +83,27 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     await browser?.close();
     await lab.remove();
   });
+
+  test(
+    'kubectl exec reaches a container, from which the Service answers by name',
+    needsContainers,
+    async () => {
+      const names = new Set((await pods()).map(({ metadata }) => metadata.name));
+      const request = [
+        'exec',
+        'deployment/web',
+        '--',
+        'timeout',
+        '3',
+        'wget',
+        '-qO-',
+        'http://web/cgi-bin/who',
+      ];
+      await soon('a pod of the Service answers', async () =>
+        names.has((await lab.kubectl(request)).stdout.split(' ')[0] ?? ''),
+      );
+    },
+  );
 
   test('the trace of the Deployment is a waterfall whose steps name their files', async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=trace');
@@ -163,23 +195,29 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.equal(metadata.annotations.team, 'night');
   });
 
-  test('a terminal opens when its container runs, and is styled within the content policy', async () => {
-    const name = 'late';
-    const container = { image: TEST_IMAGE, command: ['sleep', '3'] };
-    const overrides = { spec: { initContainers: [{ ...container, name: 'first' }] } };
-    await lab.kubectlOk(['run', name, `--image=${TEST_IMAGE}`, `--overrides=${JSON.stringify(overrides)}`]);
-    await go(`#/objects/-/v1/pods/default/${name}?tab=terminal`);
-    await page.waitForSelector('text=The shell opens once the container is running');
-    // Keys that are pressed before the shell's prompt are lost.
-    await soon('the shell is there', async () => /[#$]/.test(await page.locator('.xterm-rows').innerText()));
-    await page.keyboard.type('echo $((40+2)) $(hostname)\n');
-    await soon('the command has answered', async () =>
-      (await page.locator('.xterm-rows').innerText()).includes(`42 ${name}`),
-    );
-    assert.deepEqual(problems, []);
-  });
+  test(
+    'a terminal opens when its container runs, and is styled within the content policy',
+    needsContainers,
+    async () => {
+      const name = 'late';
+      const container = { image: TEST_IMAGE, command: ['sleep', '3'] };
+      const overrides = { spec: { initContainers: [{ ...container, name: 'first' }] } };
+      await lab.kubectlOk(['run', name, `--image=${TEST_IMAGE}`, `--overrides=${JSON.stringify(overrides)}`]);
+      await go(`#/objects/-/v1/pods/default/${name}?tab=terminal`);
+      await page.waitForSelector('text=The shell opens once the container is running');
+      // Keys that are pressed before the shell's prompt are lost.
+      await soon('the shell is there', async () =>
+        /[#$]/.test(await page.locator('.xterm-rows').innerText()),
+      );
+      await page.keyboard.type('echo $((40+2)) $(hostname)\n');
+      await soon('the command has answered', async () =>
+        (await page.locator('.xterm-rows').innerText()).includes(`42 ${name}`),
+      );
+      assert.deepEqual(problems, []);
+    },
+  );
 
-  test('logs are followed over a restart of the container', async () => {
+  test('logs are followed over a restart of the container', needsContainers, async () => {
     const script = 'echo "begins <b>bold</b>"; sleep 2; echo ends; sleep 1';
     const overrides = {
       spec: { containers: [{ name: 'talk', image: TEST_IMAGE, command: ['sh', '-c', script] }] },
@@ -271,8 +309,10 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.deepEqual(problems, []);
   });
 
-  if (isThorough)
-    test("the empty board starts the demo, whose page shows the death of the counter's node and the recovery", async () => {
+  longTest(
+    "the empty board starts the demo, whose page shows the death of the counter's node and the recovery",
+    needsContainers,
+    async () => {
       await lab.kubectlOk(['delete', 'deployments,services,pods', '--all', '--now', '--wait=false']);
       await go('#/');
       await page.click('button:has-text("Start the demo")');
@@ -301,5 +341,16 @@ suite('the dashboard', { skip: unavailable(), timeout: 600_000 }, () => {
       // The dead node's pods must not keep the namespace.
       await lab.ok(['demo', '--remove']);
       assert.deepEqual(problems, []);
-    });
+    },
+  );
 });
+
+// Without a browser or kubectl, the command line can still show that a lab works.
+if (unavailable() !== false)
+  test('the pods of the demo are replaced when their node is killed', async (t) => {
+    const lab = new TestLab('smoke');
+    t.after(() => lab.remove());
+    await lab.ok(UP, { timeoutMs: 240_000 });
+    assert.match(await lab.ok(['demo'], { timeoutMs: 240_000 }), /the frontend on node-1, node-2, node-3/);
+    assert.match(await lab.ok(['kill', 'node-2', '--watch']), /Node NotReady +\d[^]*Ready +\d/);
+  });

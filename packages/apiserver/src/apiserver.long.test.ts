@@ -1,1 +1,0 @@
-await import('./apiserver.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./failover.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./snapshot.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./damage.test.ts');

@@ -1,1 +1,0 @@
-await import('./kubelet.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./compose.e2e.test.ts');

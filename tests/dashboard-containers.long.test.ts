@@ -1,1 +1,0 @@
-await import('./dashboard.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./docker.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./image.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./lab.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./learn.e2e.test.ts');

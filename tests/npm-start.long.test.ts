@@ -1,1 +1,0 @@
-await import('./npm-start.e2e.test.ts');

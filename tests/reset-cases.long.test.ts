@@ -1,1 +1,0 @@
-await import('./reset.e2e.test.ts');

@@ -1,1 +1,0 @@
-await import('./kills.e2e.test.ts');

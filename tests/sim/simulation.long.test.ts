@@ -1,1 +1,0 @@
-await import('./simulation.test.ts');

@@ -1,1 +1,0 @@
-await import('./terminal.e2e.test.ts');
