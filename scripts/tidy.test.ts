@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
 import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
+import { modeTests } from './tidy/modes.ts';
 import { importsOf, readSourceFiles } from './tidy/source-files.ts';
 import {
   circles,
@@ -49,6 +50,7 @@ const LAYERS: Readonly<Record<string, number>> = {
 };
 
 const LINE_LENGTH_MAX = 140;
+const MODE_TESTS_MAX = 130;
 
 /** The folders that have a README of their own. */
 const DOCUMENTED = [...readdirSync(PACKAGES).map((pkg) => `packages/${pkg}`), 'tests/sim'];
@@ -116,6 +118,14 @@ suite('tidy', () => {
 
   test('a let at the top of a module has a comment that says why it belongs to the process or page', () => {
     assert.deepEqual(unexplainedModuleState(everything), []);
+  });
+
+  test(`at most ${MODE_TESTS_MAX} lines test a lab's driver or mode`, () => {
+    const lines = modeTests(everything);
+    assert.ok(
+      lines.length <= MODE_TESTS_MAX,
+      `use a capability from describeLab() instead:\n${lines.join('\n')}`,
+    );
   });
 
   test('no literal is spread', () => {

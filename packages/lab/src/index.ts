@@ -11,7 +11,6 @@ export {
   openForRemoval,
   type OpenLab,
   openLab,
-  refuseCompose,
   requireMember,
   requireMembers,
   setDown,

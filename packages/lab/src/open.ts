@@ -1,10 +1,11 @@
-import { UsageError, nearest } from '@kubelab/component-base';
-import { COMPOSE_LAB, composeCommand } from './compose/plan.ts';
+import { nearest, UsageError } from '@kubelab/component-base';
+import { COMPOSE_LAB } from './compose/plan.ts';
+import { describeLab } from './core/description.ts';
 import { listNames, namesOf } from './core/member-ranges.ts';
 import { findMember, type LabPlan, type MemberPlan } from './core/plan.ts';
-import type { DriverLab, OpenLab } from './drivers/driver.ts';
+import type { OpenLab } from './drivers/driver.ts';
 import { driverOf } from './drivers/index.ts';
-import { LabFolder, type LabState, labNames } from './folder/folder.ts';
+import { LabFolder, labNames, type LabState } from './folder/folder.ts';
 
 export type { OpenLab };
 
@@ -23,15 +24,6 @@ export async function openFolder(folder: LabFolder): Promise<OpenLab> {
 /** The Compose lab of the current folder, if there is one and this is its name. */
 export async function openCompose(name: string): Promise<OpenLab | undefined> {
   return name === COMPOSE_LAB ? (await import('./compose/open.ts')).composeLab() : undefined;
-}
-
-/** Throws a usage error in the Compose lab. `instead` gets the first words of Compose's commands, and says what to use. */
-export function refuseCompose({ plan }: DriverLab, what: string, instead: (compose: string) => string): void {
-  if (plan.compose !== undefined)
-    throw new UsageError(
-      `the lab in this folder is managed by Compose, so kubelab cannot ${what}`,
-      instead(composeCommand(plan)),
-    );
 }
 
 /** Like `openLab`, but also works for a lab with a damaged state. Returns undefined when nothing is known about the lab. */
@@ -74,6 +66,6 @@ export async function setDown(
   change: (down: readonly string[]) => readonly string[],
 ): Promise<void> {
   // The engine remembers it for Compose, and a state would make the folder one that `kubelab down` removes.
-  if (lab.plan.compose !== undefined) return;
+  if (!describeLab(lab.plan).managesMembers) return;
   await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
 }

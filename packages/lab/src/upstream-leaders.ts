@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { adminAccess } from './api.ts';
+import { describeLab } from './core/description.ts';
 import { fromHost } from './core/plan.ts';
-import { isUpstream } from './core/upstream.ts';
 import type { DriverLab } from './drivers/driver.ts';
 import { sendRequest } from './request.ts';
 
@@ -12,8 +12,8 @@ const ANSWER_MS = 3000;
  * asked for its metrics. One that does not answer is not counted.
  */
 export async function upstreamLeaders(lab: DriverLab): Promise<string[]> {
-  const elected = lab.plan.members.filter(
-    ({ kind }) => (kind === 'scheduler' || kind === 'controller-manager') && isUpstream(lab.plan, kind),
+  const elected = describeLab(lab.plan).members.filter(
+    ({ kind, program }) => (kind === 'scheduler' || kind === 'controller-manager') && program !== undefined,
   );
   if (elected.length === 0) return [];
   const { identity } = await adminAccess(lab);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { addressAt, ofFamily, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { DAEMON_CONFIG } from '@kubelab/lab/folder';
+import { KUBE_PROXY_OPTIONS } from '@kubelab/lab/plan';
 import type { NodeFlags } from './flags.ts';
 
 /** One process of a node: either `kubelab` with these words or another program. */
@@ -110,9 +111,7 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
     'conntrack-tcp-timeout-established': '24h',
     'conntrack-tcp-timeout-close-wait': '1h',
-    ...(flags['proxy-mode'] === ''
-      ? {}
-      : { 'proxy-mode': flags['proxy-mode'], 'ipvs-scheduler': flags['ipvs-scheduler'] }),
+    ...Object.fromEntries(KUBE_PROXY_OPTIONS.map(({ flag }) => [flag, flags[flag] || undefined])),
   });
   const serving = {
     'node-name': flags.name,

@@ -6,6 +6,7 @@ import {
   DEFAULT_SERVICE_CIDRS,
 } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import { kubeProxyFlags } from '@kubelab/lab/plan';
 
 /** The flags of `kubelab node`, the process that starts a node's other processes. */
 export const nodeFlags = {
@@ -62,16 +63,7 @@ export const nodeFlags = {
     default: DEFAULT_CLUSTER_DOMAIN,
     description: 'the DNS domain of the cluster',
   },
-  'proxy-mode': {
-    type: 'string',
-    default: '',
-    description: "kube-proxy's mode; by default it chooses one itself",
-  },
-  'ipvs-scheduler': {
-    type: 'string',
-    default: 'rr',
-    description: 'the scheduling algorithm of kube-proxy in ipvs mode',
-  },
+  ...kubeProxyFlags,
   'node-capacity': {
     type: 'string',
     default: 'cpu=4,memory=4Gi,pods=110',

@@ -1,5 +1,7 @@
 import type { Clock, Logger, Timer } from '@kubelab/component-base';
+import type { LabFolder, LabState } from '@kubelab/lab';
 import {
+  describeMember,
   findMember,
   firstToStart,
   isNodeName,
@@ -8,7 +10,6 @@ import {
   SUPERVISOR,
   withoutStandby,
 } from '@kubelab/lab/plan';
-import type { LabFolder, LabState } from '@kubelab/lab';
 import { ProcessManager, processSpec, recordPids, type Spawn, spawnProcess } from '@kubelab/lab/processes';
 import { MemberHost } from './shared/member-host.ts';
 import { SharedProcesses } from './shared/shared-processes.ts';
@@ -86,8 +87,8 @@ export class KeptMembers {
   #startWanted({ plan, down }: LabState, members: readonly MemberPlan[]): void {
     // The plan may have changed since the members were chosen.
     for (const member of members.flatMap(({ name }) => findMember(plan, name) ?? [])) {
-      // Members that run as pods are started by their node.
-      if (!down.includes(member.name) && member.host === undefined)
+      // Static pods are started by their node.
+      if (!down.includes(member.name) && describeMember(plan, member).runsAs === 'process')
         this.manager.start(member.name, processSpec({ folder: this.folder, plan }, member));
     }
   }

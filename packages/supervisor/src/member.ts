@@ -1,10 +1,11 @@
 import { rm } from 'node:fs/promises';
 import type { ComponentOptions } from '@kubelab/component-base';
 import { LabFolder, labHome, serveSupervisor, type SupervisorRequest } from '@kubelab/lab';
+import { describeLab, SUPERVISOR } from '@kubelab/lab/plan';
 import { endLeftovers } from '@kubelab/lab/processes';
-import type * as tasks from './tasks.ts';
 import { BackgroundTask } from './background-task.ts';
 import { KeptMembers } from './kept-members.ts';
+import type * as tasks from './tasks.ts';
 
 const supervisorFlags = {
   name: { type: 'string', required: true, description: 'the name of the lab' },
@@ -27,7 +28,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const members = new KeptMembers(folder, clock, log);
     onStop(() => members.stopAll());
     const plan = await members.startAll();
-    if (plan.light === true) members.host.takeOverProcess(fatal);
+    if (plan.members.some(({ process }) => process === SUPERVISOR)) members.host.takeOverProcess(fatal);
 
     // 3. Begin the other tasks a moment later. Their code is not loaded before.
     const task = (name: keyof typeof tasks, failure: string) =>
@@ -40,7 +41,8 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     for (const each of [control, pods, marks, links, routes]) onStop(() => each.stop());
     for (const each of [control, pods, marks]) each.startLater();
     if (plan.listen !== undefined) links.startLater();
-    if (plan.driver === 'netns' && plan.joined === undefined) routes.startLater();
+    const { hasBridge, hasControlPlane } = describeLab(plan);
+    if (hasBridge && hasControlPlane) routes.startLater();
 
     // 4. Answer the command line.
     await rm(folder.socket, { force: true });

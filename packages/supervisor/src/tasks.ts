@@ -3,15 +3,16 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ApiClient } from '@kubelab/lab/api';
+import { recordedMarks } from '@kubelab/lab/folder';
 import { applyLinks, HostRoutes } from '@kubelab/lab/netns';
-import { fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
-import { keepMarks, recordedMarks } from './cluster/keep-marks.ts';
+import { describeLab, fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import type { StopTask } from './background-task.ts';
+import { keepMarks } from './cluster/keep-marks.ts';
 import { MemberPods } from './cluster/member-pods.ts';
 import { NodeLinks } from './cluster/node-links.ts';
 import { listenForControl } from './control/serve.ts';
 import { supervisedLab } from './control/supervised-lab.ts';
 import { memberPods, type WantedPod } from './core/member-pods.ts';
-import type { StopTask } from './background-task.ts';
 import type { KeptMembers } from './kept-members.ts';
 
 /** Serves the control service, if the lab has a dashboard. */
@@ -58,7 +59,7 @@ export async function markNodes({ folder, clock, log }: KeptMembers): Promise<St
 export async function connectMachines({ folder, clock, log }: KeptMembers): Promise<StopTask | undefined> {
   const plan = (await folder.read())?.plan;
   const server = apiOf(plan);
-  if (plan?.driver !== 'netns' || server === undefined) return undefined;
+  if (plan === undefined || !describeLab(plan).hasBridge || server === undefined) return undefined;
   const pki = join(folder.path, 'pki');
   const links = new NodeLinks({ clock, log, pki, server, apply: (found) => applyLinks(plan, found) });
   links.start();

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
-import { type OpenLab, openLab, refuseCompose } from '@kubelab/lab';
+import { type OpenLab, openLab } from '@kubelab/lab';
+import { requireCapability } from '@kubelab/lab/plan';
 import { SaveFolder, takeTurn } from '@kubelab/lab/saves';
 import { SNAPSHOT, VOLUMES, writeBackup } from '../backup/backup-file.ts';
 import { leftOutOfBackup } from '../backup/left-out.ts';
@@ -23,12 +24,7 @@ export const backup = defineCommand({
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
     const lab = await openLab(flags.name);
-    refuseCompose(lab, 'back it up', () => 'use "kubelab export" to write its objects as manifests');
-    if (lab.plan.upstream !== undefined || lab.plan.store !== undefined)
-      throw new UsageError(
-        `only labs that run kubelab's own components can be backed up, and lab "${lab.plan.name}" uses external ones`,
-        'use "kubelab export" to write its objects as manifests, or "etcdctl snapshot save" to back up etcd',
-      );
+    requireCapability(lab.plan, 'canBeBackedUp');
     if (isTaken(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
     // The lab's saves go into the file, and must not change meanwhile.
     await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { errorMessage } from '@kubelab/component-base';
-import { LabFolder, openCompose, openForRemoval, type OpenLab, refuseCompose } from '@kubelab/lab';
+import { LabFolder, openCompose, openForRemoval, type OpenLab } from '@kubelab/lab';
 import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
 import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
+import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy } from '@kubelab/lab/processes';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { defineCommand, toggle } from './command.ts';
@@ -28,8 +29,8 @@ async function remove(flags: { readonly name: string; readonly images: boolean }
     const compose =
       wasThere || flags.images ? undefined : await openCompose(flags.name).catch(() => undefined);
     if (compose !== undefined)
-      refuseCompose(
-        compose,
+      requireManagedMembers(
+        compose.plan,
         'remove it',
         (words) => `run "${words} down" to stop it, and add -v to delete its data`,
       );

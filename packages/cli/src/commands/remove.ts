@@ -2,15 +2,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ignoring, isMirrorPod, Node, type PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
-import { type OpenLab, openLab, refuseCompose, requireMember } from '@kubelab/lab';
-import { claimOf, writeClaim } from '@kubelab/lab/folder';
-import { findMember, hostedBy, membersOf } from '@kubelab/lab/plan';
+import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
+import { claimOf, recordMarks, writeClaim } from '@kubelab/lab/folder';
+import { findMember, hostedBy, membersOf, requireManagedMembers } from '@kubelab/lab/plan';
 import { asCalled } from '../as-called.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
 import { nodeNames } from '../completion/suggestions.ts';
 import { releaseLink } from '../join/reserve-link.ts';
-import { recordMarks } from '../up/label-nodes.ts';
 import { defineCommand, toggle } from './command.ts';
 
 const DRAIN_POLL_MS = 250;
@@ -35,8 +34,8 @@ export const remove = defineCommand({
     const lab = await openLab(flags.name);
     if (findMember(lab.plan, wanted) === undefined && (await removeJoined(lab, wanted, flags))) return 0;
     const node = requireMember(lab.plan, wanted);
-    refuseCompose(
-      lab,
+    requireManagedMembers(
+      lab.plan,
       'remove its members',
       () => `run "kubelab stop ${node.name}" to take it out of service`,
     );

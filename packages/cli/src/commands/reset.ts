@@ -1,11 +1,10 @@
 import { UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
-import { FIRST_READY, labSite, takeTurn } from '@kubelab/lab/saves';
+import { FIRST_READY, labSite, resetLab, takeTurn } from '@kubelab/lab/saves';
 import { asCalled } from '../as-called.ts';
 import { saveNames } from '../completion/suggestions.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { confirmLoss } from '../saves/confirm.ts';
-import { resetLab } from '../saves/reset-lab.ts';
 import { tellIfInterrupted } from '../up/interrupt.ts';
 import { defineCommand, toggle } from './command.ts';
 import { counted, saveNameOf, tellWaiting } from './save.ts';

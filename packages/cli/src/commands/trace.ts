@@ -2,7 +2,7 @@ import type { KubeObject } from '@kubelab/api';
 import { renderTrace, type Trace, type TraceSubject } from '@kubelab/inspect/trace';
 import { pathOf } from '@kubelab/inspect/why';
 import { type DriverLab, openLab } from '@kubelab/lab';
-import { requireOwnPart } from '@kubelab/lab/plan';
+import { requireCapability } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import {
   chooseNamespace,
@@ -54,7 +54,7 @@ export const trace = defineCommand({
     const render = chooseOutput(flags, OUTPUTS);
     const receiver = flags.otlp === undefined ? undefined : otlpUrl(flags.otlp);
     const lab = await openLab(flags.name);
-    requireOwnPart(lab.plan, 'apiserver', 'API server keeps traces');
+    requireCapability(lab.plan, 'keepsTraces');
     // The object is read first, so that the steps include the write of its present version.
     const subject = await subjectOf(lab, object, await chooseNamespace(lab, flags.namespace));
     const found = await findTrace(lab, subject, flags.revision);

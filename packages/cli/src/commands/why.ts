@@ -5,8 +5,8 @@ import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { askPlacement, type PlacementTable, renderPlacement } from '@kubelab/inspect/placement';
 import {
-  type Diagnosis,
   diagnose,
+  type Diagnosis,
   gather,
   pathOf,
   PODS,
@@ -15,7 +15,7 @@ import {
   type Subject,
 } from '@kubelab/inspect/why';
 import { type DriverLab, openLab } from '@kubelab/lab';
-import { requireOwnPart } from '@kubelab/lab/plan';
+import { requireCapability } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import {
   chooseNamespace,
@@ -125,7 +125,7 @@ function forLab(diagnosis: Diagnosis, { plan }: DriverLab): Diagnosis {
 
 async function tableOf({ plan }: DriverLab, client: KubeClient, key: string) {
   const hint = 'run "kubectl describe pod" to see its events';
-  requireOwnPart(plan, 'scheduler', 'scheduler keeps a table of its decisions', hint);
+  requireCapability(plan, 'keepsSchedulerDecisions', hint);
   const table = await askPlacement(boardOf(client), key, randomBytes(6).toString('hex'));
   if (table !== undefined) return table;
   throw new Error(

@@ -7,9 +7,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Cluster } from '@kubelab/crashtest';
 import { LabFolder, openFolder } from '@kubelab/lab';
-import { SaveFolder } from '@kubelab/lab/saves';
+import { resetLab, SaveFolder } from '@kubelab/lab/saves';
 import { THIS_COMMAND } from '../this-command.ts';
-import { resetLab } from '../saves/reset-lab.ts';
 
 const SAVE = 'after-setup';
 const RESET_MS = 180_000;

@@ -95,7 +95,7 @@ export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
     startTutor: () =>
       ensureTutor(lab.folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${lab.plan.name}`]),
     async reset() {
-      const { resetLab } = await import('../saves/reset-lab.ts');
+      const { resetLab } = await import('@kubelab/lab/saves');
       const saves = new SaveFolder(lab.folder.images);
       await using _turn = await takeTurn(saves.path, () =>
         tell('waiting for another save or reset of this lab\n'),

@@ -8,8 +8,8 @@ import { type History, idOf, type Recording } from '@kubelab/inspect/recording';
 import { loggedFaults, type MemberStatus, type OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
 import {
+  describeMember,
   isUpstream,
-  leadsUnelected,
   type MemberKind,
   type MemberPlan,
   membersOf,
@@ -126,7 +126,7 @@ export async function gatherRecording(
         isCut,
         ...(store && { store }),
         ...(program && { program }),
-        isLeader: leadsUnelected(plan, member),
+        isLeader: describeMember(plan, member).leadsUnelected,
       };
     }),
     raft,

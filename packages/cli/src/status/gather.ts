@@ -3,7 +3,7 @@ import { getCondition, isMemberPod, isPodReady, lacksCniPlugin, Lease, Node, Pod
 import { errorMessage } from '@kubelab/component-base';
 import type { MemberState, OpenLab } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
-import { fromHost, leadsUnelected, type MemberKind, membersOf, upstreamProgram } from '@kubelab/lab/plan';
+import { describeMember, fromHost, type MemberKind, membersOf, upstreamProgram } from '@kubelab/lab/plan';
 import { adminClient, storeClient } from '../cluster/clients.ts';
 
 /** The format of `kubelab status --json`, which scripts depend on. */
@@ -117,7 +117,10 @@ async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>)
     const elected = [...membersOf(lab.plan, 'scheduler'), ...membersOf(lab.plan, 'controller-manager')];
     const roles = elected.map((member): [string, Role] => [
       member.name,
-      { role: holders.has(member.name) || leadsUnelected(lab.plan, member) ? 'leader' : 'follower' },
+      {
+        role:
+          holders.has(member.name) || describeMember(lab.plan, member).leadsUnelected ? 'leader' : 'follower',
+      },
     ]);
     const podsOn = Map.groupBy(pods.items, (pod) => pod.spec.nodeName);
     const reports = nodes.items.map((node) => reportNode(node, podsOn.get(node.metadata.name) ?? []));

@@ -1,8 +1,7 @@
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import type { DriverLab, OpenLab } from '@kubelab/lab';
+import type { OpenLab } from '@kubelab/lab';
 import { patchObject } from '@kubelab/lab/api';
-import { MARKS_FILE, marksPatch, membersOf } from '@kubelab/lab/plan';
+import { recordMarks } from '@kubelab/lab/folder';
+import { marksPatch, membersOf } from '@kubelab/lab/plan';
 import { listNodes, NODES_PATH, STOPPING } from '../cluster/nodes.ts';
 
 /** Sets the labels and taints from the lab's configuration on new nodes. */
@@ -17,10 +16,4 @@ export async function labelNodes(lab: OpenLab): Promise<void> {
     if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
   }
   await recordMarks(lab);
-}
-
-/** Tells the lab's members the settings of its nodes: for a Node that is deleted and registers again, and for saves. */
-export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
-  const marks = membersOf(plan, 'node').map(({ name, node = {} }) => [name, node]);
-  await writeFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
 }

@@ -3,7 +3,7 @@ import { lacksCniPlugin, type Lease, type Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import { leadsUnelected, listNames, type MemberPlan, membersOf, NODES_MAX } from '@kubelab/lab/plan';
+import { describeMember, listNames, type MemberPlan, membersOf, NODES_MAX } from '@kubelab/lab/plan';
 import { storeClient } from '../cluster/clients.ts';
 import { listNodes } from '../cluster/nodes.ts';
 import { registersItself } from '../core/kubelet-args.ts';
@@ -145,7 +145,7 @@ export async function controllersReady(
   if (manager !== undefined)
     await waitFor(manager, '/api/v1/namespaces/default/serviceaccounts/default', () => true);
   const scheduler = expected('scheduler', /^(config|leader-elect(-resource-.*)?)$/);
-  if (scheduler === undefined || leadsUnelected(lab.plan, scheduler)) return;
+  if (scheduler === undefined || describeMember(lab.plan, scheduler).leadsUnelected) return;
   const fromMs = started.has(scheduler.name) ? sinceMs - CLOCK_SLACK_MS : 0;
   await waitFor(
     scheduler,

@@ -1,10 +1,10 @@
 import { UsageError } from '@kubelab/component-base';
+import { composeCommand } from '../core/description.ts';
 import type { MemberPlan } from '../core/plan.ts';
 import { containerName } from '../drivers/docker/containers.ts';
 import { DockerDriver } from '../drivers/docker/driver.ts';
 import { docker } from '../drivers/docker/engine.ts';
 import type { DriverLab } from '../drivers/driver.ts';
-import { composeCommand } from './plan.ts';
 
 /** Acts on the containers that Compose has made. Making and removing them, their network and their volumes is left to Compose. */
 export class ComposeDriver extends DockerDriver {

@@ -53,8 +53,3 @@ export function composePlan(apiPort = API_PORT, ipFamily: LabIpFamily = 'ipv4'):
   } as const;
   return planLab(request, allocate);
 }
-
-/** The first words of a command of Compose for this lab's project. */
-export function composeCommand({ compose }: LabPlan): string {
-  return compose === undefined ? 'docker compose' : `docker compose -p ${compose.project}`;
-}

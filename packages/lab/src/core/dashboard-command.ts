@@ -1,3 +1,4 @@
+import { describeLab } from './description.ts';
 import { fromHost, inside, type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 
 /** The flags of the dashboard by name. Pure. */
@@ -6,10 +7,9 @@ export function dashboardFlags(
   member: MemberPlan,
   config: string,
 ): Readonly<Record<string, string | undefined>> {
-  const isContainer = plan.driver === 'docker';
   return {
     lab: plan.name,
-    listen: isContainer ? `0.0.0.0:${member.ports.http}` : `127.0.0.1:${member.ports.http}`,
+    listen: `${describeLab(plan).publishesPorts ? '0.0.0.0' : '127.0.0.1'}:${member.ports.http}`,
     servers: membersOf(plan, 'apiserver')
       .map((apiserver) => `https://${inside(apiserver, 'rest')}`)
       .join(','),
@@ -25,7 +25,7 @@ export function dashboardFlags(
  * In other labs it is the supervisor.
  */
 export function controlUrl(plan: LabPlan, member: MemberPlan | undefined): string | undefined {
-  if (plan.driver !== 'docker')
+  if (describeLab(plan).hasSupervisor)
     return member === undefined ? undefined : `https://127.0.0.1:${member.ports.control}`;
   const images = membersOf(plan, 'images')[0];
   return images === undefined ? undefined : `https://${inside(images, 'https')}`;

@@ -2,6 +2,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { addressAt, type IpFamily, ipFamilyOf, parseNetwork, splitList } from '@kubelab/component-base/ip';
+import { describeDriver } from './description.ts';
 import { type LabPlan, type MemberPlan, NODES_MAX } from './plan.ts';
 import type { LabIpFamily, LabNetwork } from './settings.ts';
 
@@ -76,7 +77,9 @@ export function memberCidrIpv6({ memberCidr }: Pick<LabPlan, 'memberCidr'>): str
 
 /** Whether members have an IPv6 address beside their IPv4 one. */
 export function hasIpv6(plan: Pick<LabPlan, 'ipFamily' | 'driver'>): boolean {
-  return plan.driver !== 'hollow' && plan.ipFamily !== undefined && plan.ipFamily !== 'ipv4';
+  return (
+    describeDriver(plan.driver).hasMemberNetwork && plan.ipFamily !== undefined && plan.ipFamily !== 'ipv4'
+  );
 }
 
 /** All addresses of a member that the plan knows, IPv4 first. Containers get theirs from the engine. */

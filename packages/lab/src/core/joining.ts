@@ -1,9 +1,11 @@
 import { attempt } from '@kubelab/component-base';
 import { parseIp } from '@kubelab/component-base/ip';
+import { describeDriver } from './description.ts';
+import { kubeProxyOptionsOf } from './kube-proxy-options.ts';
 import type { DriverName, JoinedLab, LabPlan, MemberPlan, NodeEnvironment } from './plan.ts';
 
 export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
-  const { cni, ipFamily, proxyMode, ipvsScheduler } = plan;
+  const { cni, ipFamily } = plan;
   return {
     runtime: plan.runtime,
     ...(cni === undefined ? {} : { cni }),
@@ -17,7 +19,7 @@ export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
     nodeCpu: plan.nodeCpu,
     nodeMemory: plan.nodeMemory,
     featureGates: plan.featureGates,
-    ...(proxyMode === undefined ? {} : { proxyMode, ipvsScheduler }),
+    ...kubeProxyOptionsOf(plan),
   };
 }
 
@@ -88,7 +90,7 @@ export function planJoined(
     index: place.index,
     address: place.address,
     ports,
-    published: node.driver === 'hollow' ? ports : {},
+    published: describeDriver(node.driver).hasMemberNetwork ? {} : ports,
   };
   return {
     ...nodeEnvironmentOf(joined),

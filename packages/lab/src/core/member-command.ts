@@ -1,9 +1,9 @@
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { controlUrl, dashboardFlags } from './dashboard-command.ts';
+import { describeLab, describeMember } from './description.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
-import { leadsUnelected } from './sole-leader.ts';
-import { clocksOf, clocksOfLab } from './timings.ts';
+import { KUBE_PROXY_OPTIONS } from './kube-proxy-options.ts';
 import {
   fromHost,
   hostAddress,
@@ -13,8 +13,9 @@ import {
   membersOf,
   NODES_MAX,
 } from './plan.ts';
-import { isPart, isUpstream, upstreamProgram, withArgs } from './upstream.ts';
+import { clocksOf, clocksOfLab } from './timings.ts';
 import { upstreamFlags } from './upstream-flags.ts';
+import { isPart, withArgs } from './upstream.ts';
 
 /** The folders in which a member finds its files. */
 export interface MemberPaths {
@@ -44,7 +45,7 @@ export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPa
   const words = ownCommand(plan, member, paths);
   const { kind } = member;
   if (!isPart(kind)) return words;
-  const program = upstreamProgram(plan, kind);
+  const { program } = describeMember(plan, member);
   const all = program === undefined ? words : [program, ...upstreamFlags(plan, kind, words.slice(1), paths)];
   return withArgs(all, plan.extraArgs?.[kind]);
 }
@@ -81,8 +82,9 @@ function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): stri
 
 /** The addresses of the API servers, in an order that spreads the members over them. Only kubelab's have a gRPC port. */
 export function masters(plan: LabPlan): string {
-  if (plan.joined !== undefined) return plan.joined.server;
-  const [scheme, port] = isUpstream(plan, 'apiserver') ? ['https', 'rest'] : ['grpcs', 'grpc'];
+  const { remote, hasGrpcApi } = describeLab(plan);
+  if (remote !== undefined) return remote.server;
+  const [scheme, port] = hasGrpcApi ? ['grpcs', 'grpc'] : ['https', 'rest'];
   return membersOf(plan, 'apiserver')
     .map((apiserver) => `${scheme}://${inside(apiserver, port)}`)
     .join(',');
@@ -141,10 +143,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'service-cluster-ip-range': plan.serviceCidr,
     'service-account-issuer': issuer,
     // An address that the engine assigns is not in the server's certificate.
-    'service-account-jwks-uri':
-      plan.driver === 'docker' && nodeIps(plan, member) === undefined
-        ? `${issuer}/openid/v1/jwks`
-        : undefined,
+    'service-account-jwks-uri': member.address === undefined ? `${issuer}/openid/v1/jwks` : undefined,
     'service-account-key-file': `${pki}/sa.pub`,
     'service-account-signing-key-file': `${pki}/sa.key`,
     'kubelet-certificate-authority': `${pki}/ca.crt`,
@@ -176,7 +175,8 @@ function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string,
 function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): string[] {
   // Processes listen on the port that the kubeconfig names. A container's port is published by the engine.
   const listen = new Set([`${listenHost(member)}:${member.ports.rest}`]);
-  if (plan.driver !== 'docker') {
+  const { publishesPorts, balancerForwardsNodePorts } = describeLab(plan);
+  if (!publishesPorts) {
     const port = member.published.rest;
     const address = plan.listen?.address;
     // One listener on all addresses leaves no room for others on its port.
@@ -184,8 +184,7 @@ function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): st
     if (address !== '0.0.0.0') listen.add(fromHost(plan, member, 'rest'));
     if (address !== undefined) listen.add(`${address}:${port}`);
   }
-  // An engine publishes its containers' ports itself. For nodes in namespaces the balancer forwards them.
-  const nodePorts = plan.driver === 'netns' ? nodePortForwards(plan) : [];
+  const nodePorts = balancerForwardsNodePorts ? nodePortForwards(plan) : [];
   const forward = [...ingressForwards(plan, member), ...nodePorts];
   return flagList({
     listen: [...listen].join(','),
@@ -205,7 +204,7 @@ function ingressForwards(plan: LabPlan, balancer: MemberPlan): string[] {
     const published = balancer.published[port];
     if (published === undefined || nodes.length === 0) return [];
     const loopback = [`127.0.0.1:${published}`, ...(hasIpv6(plan) ? [`[::1]:${published}`] : [])];
-    const listeners = plan.driver === 'docker' ? [`0.0.0.0:${balancer.ports[port]}`] : loopback;
+    const listeners = describeLab(plan).publishesPorts ? [`0.0.0.0:${balancer.ports[port]}`] : loopback;
     const backends = nodes.map((node) => `${node.address ?? node.name}:${balancer.ports[port]}`).join('|');
     return listeners.map((listener) => `${listener}=${backends}`);
   });
@@ -228,7 +227,7 @@ function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own:
   return flagList({
     kubeconfig: `${paths.config}/${member.kind}.conf`,
     ...servingPort(member),
-    'leader-elect': leadsUnelected(plan, member) ? false : undefined,
+    'leader-elect': describeMember(plan, member).leadsUnelected ? false : undefined,
     'leader-elect-identity': member.name,
     'leader-elect-lease-duration': `${leaderElection.lease}s`,
     'leader-elect-renew-deadline': `${leaderElection.renew}s`,
@@ -283,21 +282,21 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
 
 /** The settings of the controllers that only kubelab has. */
 function addonSettings(plan: LabPlan) {
+  const { hasPodNetwork, hasBuiltInRoles } = describeLab(plan);
   return {
     'cluster-dns-ip': plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
     // Containers get their IPv4 network from the engine. In other labs the end of the members' network is free for load balancers.
     'load-balancer-range': balancerRanges(plan),
-    // Gateways need nodes that serve them, and hollow nodes do not.
-    'gateway-api': plan.driver === 'hollow' ? undefined : true,
+    'gateway-api': hasPodNetwork ? true : undefined,
     // Upstream's API server gives the controllers' rights to their service accounts alone.
-    'use-service-account-credentials': isUpstream(plan, 'apiserver') ? true : undefined,
+    'use-service-account-credentials': hasBuiltInRoles ? undefined : true,
   };
 }
 
 function balancerRanges(plan: LabPlan): string {
   const [first, last] = [hostAddress(plan, 201), hostAddress(plan, 250)];
-  const ranges = [plan.driver === 'docker' ? 'auto' : `${first}-${last}`];
+  const ranges = [describeLab(plan).needsEngine ? 'auto' : `${first}-${last}`];
   if (hasIpv6(plan)) ranges.push(`${memberIpv6(plan, first)}-${memberIpv6(plan, last)}`);
   return ranges.join(',');
 }
@@ -318,6 +317,7 @@ export function registryForward(images: MemberPlan | undefined): string | undefi
 
 function imagesFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
   const [balancer = member] = membersOf(plan, 'lb');
+  const { hasSupervisor } = describeLab(plan);
   const pki = `${paths.config}/pki`;
   return flagList({
     listen: `${listenHost(member)}:${member.ports.https}`,
@@ -327,9 +327,8 @@ function imagesFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
     'images-dir': paths.data,
     'registry-listen': registryAddresses(plan, member),
     ...metricsPort(plan, member),
-    // In other labs the supervisor shows the members.
-    'member-pods-server': plan.driver === 'docker' ? `https://${inside(balancer, 'rest')}` : undefined,
-    'host-routes': plan.driver === 'docker' ? hostRoutes(plan) : undefined,
+    'member-pods-server': hasSupervisor ? undefined : `https://${inside(balancer, 'rest')}`,
+    'host-routes': hasSupervisor ? undefined : hostRoutes(plan),
   });
 }
 
@@ -343,19 +342,19 @@ function registryAddresses(plan: LabPlan, member: MemberPlan): string | undefine
   const port = member.published.registry;
   if (port === undefined) return undefined;
   const own = `${listenHost(member)}:${member.ports.registry}`;
-  // An engine publishes a container's port itself.
-  return plan.driver === 'docker' ? own : `${own},127.0.0.1:${port}`;
+  return describeLab(plan).publishesPorts ? own : `${own},127.0.0.1:${port}`;
 }
 
 function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
   const clocks = clocksOfLab(plan);
+  const { runtime, remote } = describeLab(plan);
   const images = membersOf(plan, 'images')[0];
   // Steps and events would be two thirds of the writes for a pod.
   const terse = membersOf(plan, 'node').length > NODES_MAX ? { 'hollow-progress': false } : {};
   const args = Object.entries({ ...terse, ...member.node?.kubeletExtraArgs });
   const flags = flagList({
     name: member.name,
-    runtime: plan.driver === 'hollow' ? 'hollow' : (plan.runtime ?? 'docker'),
+    runtime,
     cni: plan.cni,
     'config-dir': paths.config,
     'data-dir': paths.data,
@@ -366,22 +365,21 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
     'kubelet-port': member.ports.kubelet,
     'cluster-cidr': plan.clusterCidr,
     'service-cluster-ip-range': plan.serviceCidr,
-    'proxy-mode': plan.proxyMode,
-    'ipvs-scheduler': plan.ipvsScheduler,
+    ...Object.fromEntries(KUBE_PROXY_OPTIONS.map(({ field, flag }) => [flag, plan[field]])),
     'cluster-dns': plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
     'node-capacity': `cpu=${member.node?.cpu ?? plan.nodeCpu},memory=${member.node?.memory ?? plan.nodeMemory},pods=110`,
     'node-lease-duration-seconds': clocks.nodeLease,
     'node-status-update-frequency': `${clocks.nodeStatusUpdate}s`,
-    'images-endpoint': images === undefined ? plan.joined?.images : `https://${inside(images, 'https')}`,
+    'images-endpoint': images === undefined ? remote?.images : `https://${inside(images, 'https')}`,
     'removed-pod-logs-max': plan.keptLogs,
     'pod-cidr':
       member.hasFixedPodCidr !== true && hostedBy(plan, member.name).length === 0
         ? undefined
         : fixedPodCidr(plan.clusterCidr, member.index),
-    'registry-forward': registryForward(images) ?? plan.joined?.registryForward,
+    'registry-forward': registryForward(images) ?? remote?.registryForward,
     'published-web-ports': publishedWebPorts(plan),
-    'bootstrap-kubeconfig': plan.joined === undefined ? undefined : `${paths.config}/bootstrap-kubelet.conf`,
+    'bootstrap-kubeconfig': remote === undefined ? undefined : `${paths.config}/bootstrap-kubelet.conf`,
     ...gates(plan),
   });
   return [...flags, ...args.map(([name, value]) => `--kubelet-arg=${name}=${value}`)];

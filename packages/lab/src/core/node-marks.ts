@@ -4,8 +4,6 @@ import type { NodeSettings } from './settings.ts';
 /** An annotation of Nodes whose labels and taints were set. Later changes by users are kept. */
 const DONE = 'kubelab.dev/settings-applied';
 const ROLE = 'node-role.kubernetes.io/';
-/** A file in the lab's folder of images, which the members of every driver reach: the marks of each node, by its name. */
-export const MARKS_FILE = 'node-marks.json';
 
 export type NodeMarks = Pick<NodeSettings, 'labels' | 'taints'>;
 

@@ -1,5 +1,6 @@
 /** A lab's plan: its members and the address of each. It is kept in the lab's state. `planning.ts` makes it. Pure. */
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
+import type { KubeProxyOptions } from './kube-proxy-options.ts';
 import type {
   DriverName,
   LabIpFamily,
@@ -38,7 +39,7 @@ export const MEMBER_KINDS: readonly MemberKind[] = [
   'dashboard',
 ];
 
-export interface LabPlan extends PartChoices {
+export interface LabPlan extends PartChoices, KubeProxyOptions {
   readonly name: string;
   /** The lab's name in everything that labs of all homes share, if another lab of this machine has its own name there. */
   readonly nameOnMachine?: string | undefined;
@@ -65,9 +66,6 @@ export interface LabPlan extends PartChoices {
   readonly runtime?: NodeRuntime | undefined;
   /** Present if the user installs the CNI plugin. */
   readonly cni?: 'none' | undefined;
-  /** Absent means that each kube-proxy takes the best mode that its kernel has. */
-  readonly proxyMode?: string | undefined;
-  readonly ipvsScheduler?: string | undefined;
   /** The loopback port of the proxy that has the administrator's identity, if one was requested. */
   readonly insecurePort?: number | undefined;
   /** Where the API is reached besides loopback; absent: nowhere. */
@@ -141,8 +139,7 @@ export type NodeEnvironment = Pick<
   | 'nodeCpu'
   | 'nodeMemory'
   | 'featureGates'
-  | 'proxyMode'
-  | 'ipvsScheduler'
+  | keyof KubeProxyOptions
 >;
 
 /** The information that a node needs to join the lab. It is stored in the cluster, readable with a bootstrap token. */
@@ -218,9 +215,9 @@ export function apiAddress(plan: LabPlan): string {
 }
 
 /** The `host:port` at which the host reaches this member. */
-export function fromHost(plan: LabPlan, member: MemberPlan, port: string): string {
+export function fromHost(_plan: LabPlan, member: MemberPlan, port: string): string {
   const published = member.published[port];
   if (published !== undefined) return `127.0.0.1:${published}`;
-  if (plan.driver === 'docker') throw new Error(`port ${port} of ${member.name} is not published`);
+  if (member.address === undefined) throw new Error(`port ${port} of ${member.name} is not published`);
   return inside(member, port);
 }

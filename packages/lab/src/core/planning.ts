@@ -3,6 +3,7 @@ import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks
 import { splitList } from '@kubelab/component-base/ip';
 import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
 import { labNetworks, withRoomFor } from './ip-family.ts';
+import { type KubeProxyOptions, kubeProxyOptionsOf } from './kube-proxy-options.ts';
 import {
   type ApiListener,
   hostAddress,
@@ -28,7 +29,7 @@ import type {
 import { sharedProcessOf } from './shared-processes.ts';
 import { isUpstream, type PartChoices } from './upstream.ts';
 
-export interface LabRequest {
+export interface LabRequest extends KubeProxyOptions {
   readonly name: string;
   readonly kindCluster?: string | undefined;
   readonly driver: DriverName;
@@ -41,8 +42,6 @@ export interface LabRequest {
   readonly nodeMemory: string;
   readonly runtime?: NodeRuntime | undefined;
   readonly cni?: LabCni | undefined;
-  readonly proxyMode?: string | undefined;
-  readonly ipvsScheduler?: string | undefined;
   readonly insecurePort?: number | undefined;
   /** The loopback port of the API. */
   readonly apiPort?: number | undefined;
@@ -183,9 +182,7 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     registries: request.registries ?? plan.registries,
     historyMs: request.historyMs ?? plan.historyMs,
     ...(request.listen === undefined ? {} : { listen: request.listen }),
-    ...(request.proxyMode === undefined
-      ? {}
-      : { proxyMode: request.proxyMode, ipvsScheduler: request.ipvsScheduler }),
+    ...kubeProxyOptionsOf(request),
     ...(request.keptLogs === undefined ? {} : { keptLogs: request.keptLogs }),
     ...(request.featureGates === undefined ? {} : { featureGates: request.featureGates }),
     ...(request.runtimeConfig === undefined ? {} : { runtimeConfig: request.runtimeConfig }),

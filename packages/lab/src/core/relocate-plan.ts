@@ -1,3 +1,4 @@
+import { describeLab } from './description.ts';
 import { type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 import { type Allocator, type LabRequest, planMember } from './planning.ts';
 
@@ -7,7 +8,7 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
   // `kubelab kind` must not delete a lab that it did not create.
   const { kindCluster: _cluster, ...own } = kept;
-  const subnet = plan.driver === 'hollow' ? 0 : allocate.subnet();
+  const subnet = describeLab(plan).hasMemberNetwork ? allocate.subnet() : 0;
   const moved: LabPlan = { ...own, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
   const move = (before: MemberPlan): MemberPlan => {
     const { kind, index, host, process, node, published, formerRegistryPorts = [] } = before;

@@ -1,5 +1,5 @@
+import { describeLab } from './description.ts';
 import type { LabPlan, MemberKind, MemberPlan } from './plan.ts';
-import { isUpstream } from './upstream.ts';
 
 /** A lab works with one member of each of these kinds. The others replace it when it fails. */
 const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
@@ -25,6 +25,6 @@ export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' 
 
 /** The members that can start at once. With upstream's API server the others follow when it has the lab's roles. */
 export function firstToStart(plan: LabPlan, needed: readonly MemberPlan[]): readonly MemberPlan[] {
-  if (!isUpstream(plan, 'apiserver')) return needed;
+  if (describeLab(plan).hasBuiltInRoles) return needed;
   return needed.filter(({ kind }) => kind === 'etcd' || kind === 'apiserver' || kind === 'lb');
 }

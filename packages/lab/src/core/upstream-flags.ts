@@ -1,3 +1,4 @@
+import { describeLab } from './description.ts';
 import type { LabPlan } from './plan.ts';
 import { flagName, type Part } from './upstream.ts';
 
@@ -50,7 +51,7 @@ export function upstreamFlags(
       // Without this, open watches keep a server that was asked to stop running for a minute.
       '--shutdown-watch-termination-grace-period=1s',
       // Loopback addresses are not valid in the Endpoints of the Service `kubernetes`.
-      ...(plan.driver === 'hollow' ? ['--endpoint-reconciler-type=none'] : []),
+      ...(describeLab(plan).hasMemberNetwork ? [] : ['--endpoint-reconciler-type=none']),
     ],
     scheduler: delegating,
     'controller-manager': [

@@ -59,18 +59,9 @@ export function readParts(words: readonly string[], where: string): Part[] {
   return PARTS.filter((part) => parts.includes(part));
 }
 
-/** Throws a usage error if the part is upstream's. `what` continues "only kubelab's own …". */
-export function requireOwnPart(
-  plan: PartChoices & { name: string },
-  part: Part,
-  what: string,
-  hint?: string,
-): void {
-  if (isUpstream(plan, part))
-    throw new UsageError(
-      `lab "${plan.name}" runs upstream's ${PROGRAM_NAMES[part]}, and only kubelab's own ${what}`,
-      hint,
-    );
+/** The message for a feature that upstream's program lacks. `what` completes "only kubelab's own …". */
+export function onlyOwnPart(plan: { readonly name: string }, part: Part, what: string): string {
+  return `lab "${plan.name}" runs upstream's ${PROGRAM_NAMES[part]}, and only kubelab's own ${what}`;
 }
 
 /** Flags by which the lab connects its members. Other values would break the lab, or open it to other machines. */

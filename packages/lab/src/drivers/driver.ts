@@ -1,5 +1,7 @@
+import type { MemberPaths } from '../core/member-command.ts';
 import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import type { LabFolder, LabState } from '../folder/folder.ts';
+import type { Place } from '../saves/volume-archive.ts';
 
 /** The socket of a Docker engine on its node. */
 export const DOCKER_SOCKET = '/run/docker.sock';
@@ -80,6 +82,20 @@ export interface Driver {
     args: readonly string[],
     options?: TerminalOptions,
   ): Promise<readonly string[]>;
+  /** The member's folders, as a command from `shellCommand` sees them. */
+  pathsOf(lab: DriverLab, member: MemberPlan): MemberPaths;
+  /** Copies an entry of the member's data folder to `target` on this machine. The member need not be running. */
+  copyData(lab: DriverLab, member: MemberPlan, entry: string, target: string): Promise<void>;
+  /** Replaces the data of a stopped etcd member with what `write` puts into an empty folder. */
+  replaceEtcdData(
+    lab: DriverLab,
+    member: MemberPlan,
+    write: (folder: string) => Promise<void>,
+  ): Promise<void>;
+  /** The folders that hold the data of persistent volumes: one for each node, and the shared one. */
+  volumePlaces(lab: DriverLab): Promise<Place[]>;
+  /** Kills these controller managers and schedulers for the duration of a reset. Returns a function that starts them again. */
+  hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>>;
   /** Whether the node's DNS resolves the name. */
   resolves(lab: DriverLab, node: MemberPlan, name: string): Promise<boolean>;
   /** Ends all members and removes everything except the lab's folder. */

@@ -1,12 +1,16 @@
 import { spawn } from 'node:child_process';
 import { existsSync, openSync } from 'node:fs';
-import { open, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { UsageError } from '@kubelab/component-base';
 import { lastError } from '../core/last-error.ts';
-import type { MemberPlan } from '../core/plan.ts';
-import { isPart, isUpstream, requireOwnPart } from '../core/upstream.ts';
-import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
+import type { MemberPaths } from '../core/member-command.ts';
+import { type MemberPlan, membersOf } from '../core/plan.ts';
+import { isPart, isUpstream, onlyOwnPart } from '../core/upstream.ts';
 import { endLeftovers } from '../processes/leftovers.ts';
+import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
+import type { Place } from '../saves/volume-archive.ts';
 import { kubelabCommand } from '../self.ts';
 import { bundleMembers } from './bundle-members.ts';
 import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';
@@ -70,11 +74,9 @@ export abstract class ProcessDriver implements Driver {
    * checks the file at its start, so it stays cut off after a restart.
    */
   async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
-    if (isPart(member.kind))
-      requireOwnPart(
-        lab.plan,
-        member.kind,
-        'programs can be cut off',
+    if (isPart(member.kind) && isUpstream(lab.plan, member.kind))
+      throw new UsageError(
+        onlyOwnPart(lab.plan, member.kind, 'programs can be cut off'),
         `use "kubelab pause ${member.name}" to make it unresponsive`,
       );
     await writeFile(lab.folder.cutFile(member.name), '');
@@ -138,6 +140,47 @@ export abstract class ProcessDriver implements Driver {
 
   async lastLines(lab: DriverLab, { name }: MemberPlan): Promise<readonly string[]> {
     return lastLinesOf(lab.folder.log(name));
+  }
+
+  pathsOf({ folder }: DriverLab, { name }: MemberPlan): MemberPaths {
+    return { config: folder.config(name), data: folder.data(name) };
+  }
+
+  copyData({ folder }: DriverLab, { name }: MemberPlan, entry: string, target: string): Promise<void> {
+    return cp(join(folder.data(name), entry), target, { recursive: true });
+  }
+
+  async replaceEtcdData(
+    lab: DriverLab,
+    member: MemberPlan,
+    write: (folder: string) => Promise<void>,
+  ): Promise<void> {
+    const folder = lab.folder.data(member.name);
+    await rm(folder, { recursive: true, force: true });
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await write(folder);
+  }
+
+  async volumePlaces({ folder, plan }: DriverLab): Promise<Place[]> {
+    // Other systems lack GNU tar and find. They only have hollow nodes, whose pods write no files.
+    if (process.platform !== 'linux') return [];
+    const local = async (name: string, path: string) => {
+      // A folder that cannot be read must not be saved as empty.
+      const isEmpty = await readdir(path).then(
+        (entries) => entries.length === 0,
+        (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
+      );
+      return { name, path, via: [], isEmpty };
+    };
+    return Promise.all([
+      ...membersOf(plan, 'node').map(({ name }) => local(name, join(folder.data(name), 'kubelet/volumes'))),
+      local('shared', folder.data('shared-volumes')),
+    ]);
+  }
+
+  async hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>> {
+    await Promise.all(members.map((member) => this.kill(lab, member)));
+    return () => this.start(lab, members);
   }
 }
 

@@ -15,7 +15,7 @@ export {
 export { EXACT, HARMLESS } from '../folder/exact-tar.ts';
 export { flushLab } from '../folder/flush.ts';
 export { takeCreationLock, withRemovalLock } from '../folder/locks.ts';
-export { readProxyFiles, writeNodeFiles } from '../folder/node-files.ts';
+export { readProxyFiles, recordedMarks, recordMarks, writeNodeFiles } from '../folder/node-files.ts';
 export { giveToOwnerOf } from '../folder/owners.ts';
 export { ensurePki, pkiExpiry } from '../folder/pki.ts';
 export { labPkiPlan } from '../folder/pki-plan.ts';

@@ -1,6 +1,17 @@
 /** A lab's plan, and everything that is derived from it without I/O: addresses, command lines and timings. */
 export { COMPOSE_LAB, COMPOSE_PORTS, composePlan } from '../compose/plan.ts';
 export { controlPlaneNodes, hostedBy, workerCount } from '../core/control-plane-pods.ts';
+export {
+  describeDriver,
+  describeLab,
+  describeMember,
+  DRIVER_NAMES,
+  type DriverCapabilities,
+  type LabDescription,
+  type MemberDescription,
+  requireCapability,
+  requireManagedMembers,
+} from '../core/description.ts';
 export { pageUrl } from '../core/dashboard-command.ts';
 export {
   ANY_ENGINE,
@@ -38,10 +49,15 @@ export {
   VNI_MAX,
 } from '../core/joining.ts';
 export { lastError, readableLine } from '../core/last-error.ts';
-export { leadsUnelected } from '../core/sole-leader.ts';
+export {
+  KUBE_PROXY_OPTIONS,
+  type KubeProxyOptions,
+  kubeProxyFlags,
+  kubeProxyOptionsOf,
+} from '../core/kube-proxy-options.ts';
 export { memberCommand, registryForward } from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
-export { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '../core/node-marks.ts';
+export { type MarkedNode, marksPatch, type NodeMarks } from '../core/node-marks.ts';
 export { isNodeName, NODE_NAME_MAX, nodeNumber } from '../core/node-names.ts';
 export {
   apiAddress,
@@ -92,7 +108,6 @@ export {
   PARTS,
   PROGRAM_NAMES,
   readParts,
-  requireOwnPart,
   upstreamProgram,
   withArgs,
 } from '../core/upstream.ts';

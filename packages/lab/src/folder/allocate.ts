@@ -2,6 +2,7 @@ import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
+import { describeDriver } from '../core/description.ts';
 import { type LabPlan, MEMBER_KINDS } from '../core/plan.ts';
 import type { Allocator, LabRequest } from '../core/planning.ts';
 import {
@@ -76,7 +77,11 @@ async function requireFree(
   const owner = others.find((other) => other.ports.includes(port));
   const code = await listenError(port);
   // The engine can publish ports such as 80, on which the user may not listen.
-  if (owner === undefined && (code === undefined || (code === 'EACCES' && driver === 'docker'))) return;
+  if (
+    owner === undefined &&
+    (code === undefined || (code === 'EACCES' && describeDriver(driver).publishesPorts))
+  )
+    return;
   throw new UsageError(
     `port ${port} on 127.0.0.1 is in use${owner === undefined ? '' : ` by the lab in ${owner.folder}`}`,
     'choose another port',

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { chmod, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
+import { describeLab } from '../core/description.ts';
 import { type LabPlan, machineName } from '../core/plan.ts';
 
 /**
@@ -31,7 +32,7 @@ export function claimOf(folder: string, plan: LabPlan): Claim {
   ]);
   const ports = plan.insecurePort === undefined ? published : [...published, plan.insecurePort];
   // A node that joined uses the other lab's network.
-  const subnet = plan.joined === undefined ? Number(plan.memberCidr.split('.')[2]) : 0;
+  const subnet = describeLab(plan).hasControlPlane ? Number(plan.memberCidr.split('.')[2]) : 0;
   return { folder, ports, subnet, name: machineName(plan) };
 }
 

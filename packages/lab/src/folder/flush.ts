@@ -1,5 +1,5 @@
+import { describeLab } from '../core/description.ts';
 import { membersOf } from '../core/plan.ts';
-import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
 import type { OpenLab } from '../open.ts';
 import { tryRun } from '../run.ts';
 
@@ -13,13 +13,16 @@ export async function flushFolder(path: string): Promise<void> {
  * because engines do not sync the layers that they unpack, and would go on using the empty ones.
  */
 export async function flushLab(lab: OpenLab): Promise<void> {
-  // Hollow nodes have no engines, and tests make such labs by the dozen.
-  if (lab.plan.driver === 'hollow') return;
+  const { hasContainers, keepsDataInVolumes } = describeLab(lab.plan);
+  // Without containers there are no image layers to lose, and tests create such labs by the dozen.
+  if (!hasContainers) return;
   await flushFolder(lab.folder.path);
-  if (lab.plan.driver !== 'docker') return;
+  if (!keepsDataInVolumes) return;
   // All volumes are on the engine's own disk, so one node is enough.
   const states = await lab.driver.status(lab);
   const node = membersOf(lab.plan, 'node').find(({ name }) => states.get(name)?.state === 'running');
   if (node !== undefined)
-    await tryRun(await lab.driver.shellCommand(lab, node, ['sync', '-f', CONTAINER_PATHS.data]));
+    await tryRun(
+      await lab.driver.shellCommand(lab, node, ['sync', '-f', lab.driver.pathsOf(lab, node).data]),
+    );
 }

@@ -1,6 +1,8 @@
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { describeLab, describeMember } from '../core/description.ts';
 import { type EngineRegistryInfo, nodeRegistries, type ProxyFiles } from '../core/engine-registries.ts';
+import type { NodeMarks } from '../core/node-marks.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { proxiesOf, proxyVariables } from '../core/proxies.ts';
 import type { RegistrySettings } from '../core/settings.ts';
@@ -22,10 +24,10 @@ const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
  * file come first, then those that the machine has at this start.
  */
 export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void> {
-  if (plan.driver === 'hollow') return;
+  const { hasContainers, needsEngine } = describeLab(plan);
+  if (!hasContainers) return;
   const own = plan.registries ?? {};
-  const info =
-    plan.driver === 'docker' ? await tryRun(['docker', 'info', '--format', '{{json .}}']) : undefined;
+  const info = needsEngine ? await tryRun(['docker', 'info', '--format', '{{json .}}']) : undefined;
   const engine = JSON.parse(info ?? '{}') as EngineRegistryInfo;
   const registries = nodeRegistries(proxiesOf(process.env), await readProxyFiles(plan), engine);
   const authorities = [...(own.certificates ?? []).flatMap(readCertificates), ...privateAuthorities()];
@@ -35,7 +37,7 @@ export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void>
     await rm(certs, { recursive: true, force: true });
     await mkdir(certs, { recursive: true });
     await writeFile(join(certs, 'authorities.pem'), authorities.join(''));
-    const inside = plan.driver === 'docker' ? '/etc/kubelab/certs' : certs;
+    const inside = describeMember(plan, node).runsAs === 'container' ? '/etc/kubelab/certs' : certs;
     const settings = engineSettings(plan, node, registries, inside);
     // A proxy's URL may hold a password.
     await writeFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), { mode: 0o600 });
@@ -63,6 +65,23 @@ export function engineSettings(
     insecureRegistries: registries.insecure,
     env: { ...proxyVariables({ ...registries, noProxy }), SSL_CERT_DIR: `${SYSTEM_CERTIFICATES}:${certs}` },
     // For a node in a container, the machine's engine mounts the folders.
-    mounts: plan.driver === 'netns' ? node.node?.mounts : undefined,
+    mounts: describeMember(plan, node).runsAs === 'container' ? undefined : node.node?.mounts,
   };
+}
+
+/** The settings of each node by its name. The file is in the images folder, which the image server's container can also read. */
+const MARKS_FILE = 'node-marks.json';
+
+/** Records the nodes' labels and taints, for saves and for a Node that is deleted and registers again. */
+export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
+  const marks = membersOf(plan, 'node').map(({ name, node = {} }) => [name, node]);
+  await writeFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
+}
+
+/** Empty until `up` has labelled the nodes itself. */
+export async function recordedMarks(images: string): Promise<Readonly<Record<string, NodeMarks>>> {
+  return JSON.parse(await readFile(join(images, MARKS_FILE), 'utf8').catch(() => '{}')) as Record<
+    string,
+    NodeMarks
+  >;
 }

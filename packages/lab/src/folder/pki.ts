@@ -1,4 +1,5 @@
 import type { PkiExpiry } from '@kubelab/pki';
+import { describeLab } from '../core/description.ts';
 import type { OpenLab } from '../open.ts';
 import { labPkiPlan } from './pki-plan.ts';
 
@@ -11,12 +12,12 @@ type Lab = Pick<OpenLab, 'folder' | 'plan'>;
 export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<boolean> {
   const { folder, plan } = lab;
   // A node that joined gets its certificates from the cluster.
-  if (plan.joined !== undefined) return false;
+  if (!describeLab(plan).hasControlPlane) return false;
   const { ensureLabPki, labPkiExpiry, RENEW_BEFORE_MS } = await import('@kubelab/pki');
   // Certificates have to be valid by both clocks.
   const nowMs = Math.min(membersNowMs, Date.now());
   // The files of the Compose lab are created by its service `init`, which does not run when members are started from here.
-  if (plan.compose !== undefined) {
+  if (!describeLab(plan).managesMembers) {
     const { leavesMs } = await labPkiExpiry(folder.path, labPkiPlan(plan));
     if (leavesMs - nowMs >= RENEW_BEFORE_MS) return false;
   }
@@ -25,6 +26,6 @@ export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<bo
 
 /** Undefined for a node that joined, whose kubelet renews its own certificates. */
 export async function pkiExpiry({ folder, plan }: Lab): Promise<PkiExpiry | undefined> {
-  if (plan.joined !== undefined) return undefined;
+  if (!describeLab(plan).hasControlPlane) return undefined;
   return (await import('@kubelab/pki')).labPkiExpiry(folder.path, labPkiPlan(plan));
 }

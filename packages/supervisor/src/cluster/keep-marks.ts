@@ -1,8 +1,6 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
 import type { ApiClient } from '@kubelab/lab/api';
-import { type MarkedNode, MARKS_FILE, marksPatch, type NodeMarks } from '@kubelab/lab/plan';
+import { type MarkedNode, marksPatch, type NodeMarks } from '@kubelab/lab/plan';
 
 /** The pause after a change or a failure, which keeps a lab of many nodes from listing them all the time. */
 const PAUSE_MS = 2000;
@@ -12,19 +10,12 @@ interface Nodes {
   readonly items: readonly MarkedNode[];
 }
 
-type MarksByNode = Readonly<Record<string, NodeMarks>>;
-
 export interface KeepMarksOptions {
   readonly api: ApiClient;
   readonly server: string;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly marks: () => Promise<MarksByNode>;
-}
-
-/** The marks that `up` has recorded in this folder of images. There are none until it has marked the nodes itself. */
-export async function recordedMarks(images: string): Promise<MarksByNode> {
-  return JSON.parse(await readFile(join(images, MARKS_FILE), 'utf8').catch(() => '{}')) as MarksByNode;
+  readonly marks: () => Promise<Readonly<Record<string, NodeMarks>>>;
 }
 
 /** Gives the lab's labels and taints to each Node that registers, also again after it was deleted. Returns a function that stops it. */

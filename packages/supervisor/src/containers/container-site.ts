@@ -1,5 +1,5 @@
+import { recordedMarks } from '@kubelab/lab/folder';
 import { holdContainers, placesInContainers, SaveFolder, type Site } from '@kubelab/lab/saves';
-import { recordedMarks } from '../cluster/keep-marks.ts';
 import type { LabControl } from '../control/serve.ts';
 import type { StoreAccess } from '../control/store-status.ts';
 import { type Container, kindOf } from './list.ts';

@@ -1,8 +1,12 @@
 import { spawn } from 'node:child_process';
 import { type Clock, type Logger, must } from '@kubelab/component-base';
 import { ApiClient } from '@kubelab/lab/api';
+import { recordedMarks } from '@kubelab/lab/folder';
 import type { KeptState } from '@kubelab/lab/processes';
+import { keepMarks } from '../cluster/keep-marks.ts';
+import { MemberPods, type ShownLab } from '../cluster/member-pods.ts';
 import { podsOfMember } from '../core/member-pods.ts';
+import { HostRoutes } from './host-routes.ts';
 import {
   type Container,
   findOwnLab,
@@ -12,9 +16,6 @@ import {
   type OwnContainer,
   shownMember,
 } from './list.ts';
-import { HostRoutes } from './host-routes.ts';
-import { keepMarks, recordedMarks } from '../cluster/keep-marks.ts';
-import { MemberPods, type ShownLab } from '../cluster/member-pods.ts';
 
 const STATES: Readonly<Record<string, KeptState>> = {
   running: 'running',

@@ -1,7 +1,7 @@
 import type { Clock } from '@kubelab/component-base';
 import { type LabFolder, lastFault, openFolder, operate, requireMember } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
-import { leadsUnelected, requireOwnPart, upstreamProgram } from '@kubelab/lab/plan';
+import { describeLab, requireCapability } from '@kubelab/lab/plan';
 import { isTurnTaken, labSite, SaveFolder } from '@kubelab/lab/saves';
 import { memberOfPod } from '../core/member-pods.ts';
 import { logOfFile } from './log-sources.ts';
@@ -21,7 +21,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
   return {
     async read() {
       const lab = await openFolder(folder);
-      if (lab.plan.upstream !== undefined && clock.monotonic() - askedMs > LEADERS_MS) {
+      if (clock.monotonic() - askedMs > LEADERS_MS) {
         askedMs = clock.monotonic();
         // The page does not wait for a member that is paused.
         void upstreamLeaders(lab)
@@ -35,7 +35,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
         isBusy: await isTurnTaken(new SaveFolder(lab.folder.images).path),
         name: folder.name,
         driver: lab.plan.driver,
-        members: lab.plan.members.map((member) => {
+        members: describeLab(lab.plan).members.map((member) => {
           const { state, pid, isCut } = states.get(member.name) ?? { state: 'down' };
           return {
             name: member.name,
@@ -44,14 +44,14 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
             pid,
             isCut: isCut === true,
             store: state === 'running' ? stores.get(member.name) : undefined,
-            program: upstreamProgram(lab.plan, member.kind),
-            ...(leaders.includes(member.name) || leadsUnelected(lab.plan, member) ? { isLeader: true } : {}),
+            program: member.program,
+            ...(leaders.includes(member.name) || member.leadsUnelected ? { isLeader: true } : {}),
           };
         }),
       };
     },
     async log(member, since) {
-      requireOwnPart((await openFolder(folder)).plan, 'etcd', 'etcd shows its log');
+      requireCapability((await openFolder(folder)).plan, 'servesRaftLog');
       store ??= new StoreReader(async () => storeOfFolder(await openFolder(folder)));
       return store.log(member, since);
     },
@@ -64,8 +64,9 @@ export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
       const { plan, driver } = await openFolder(folder);
       const states = await driver.status({ plan, folder });
       // Members that run as pods are measured by their node, and no pod represents a hollow node.
-      const own = plan.members.filter(
-        ({ host, kind }) => host === undefined && (kind !== 'node' || plan.driver !== 'hollow'),
+      const { members, hasPodNetwork } = describeLab(plan);
+      const own = members.filter(
+        ({ runsAs, kind }) => runsAs === 'process' && (kind !== 'node' || hasPodNetwork),
       );
       return meter.measure(
         own.flatMap((member) => {

@@ -5,7 +5,13 @@
  * that is not a Node. As mirror pods they are passed over by `kubectl drain`, and they tolerate whatever befalls a node.
  */
 import { rfc3339 } from '@kubelab/component-base';
-import { isUpstream, type LabPlan, memberCommand, type MemberKind, type MemberPlan } from '@kubelab/lab/plan';
+import {
+  describeLab,
+  type LabPlan,
+  memberCommand,
+  type MemberKind,
+  type MemberPlan,
+} from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 
 /** The name of `@kubelab/api`, which the supervisor does not load. As it never changes, it also serves to select these pods. */
@@ -96,12 +102,10 @@ export type ShownMember = Pick<MemberPlan, 'name' | 'kind' | 'index' | 'address'
 
 /** The pods for the members of this plan. A hollow node has neither a kube-proxy nor DNS. */
 export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {
-  return plan.members.flatMap((member) => {
-    if (member.kind === 'node' && plan.driver === 'hollow') return [];
-    // The member already runs as a pod.
-    if (member.host !== undefined) return [];
-    // Upstream's controller manager deletes every pod whose node does not exist.
-    if (member.kind !== 'node' && isUpstream(plan, 'controller-manager')) return [];
+  const { members, hasPodNetwork, keepsPodsWithoutNode } = describeLab(plan);
+  return plan.members.flatMap((member, i) => {
+    const isShown = member.kind === 'node' ? hasPodNetwork : keepsPodsWithoutNode;
+    if (!isShown || members[i]?.runsAs === 'static-pod') return [];
     const paths = { config: configOf(member.name), data: `data/${member.name}` };
     return podsOfMember(member, () => memberCommand(plan, member, paths));
   });

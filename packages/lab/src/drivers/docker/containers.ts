@@ -111,7 +111,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     // A container that ends by itself is restarted, but not one that was stopped or killed on request.
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
     ['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
-    sharing.flatMap((each) => ['--volume', `${context.config(each.name)}:${pathsOf(each).config}:ro`]),
+    sharing.flatMap((each) => ['--volume', `${context.config(each.name)}:${containerPaths(each).config}:ro`]),
     ['--security-opt', WITHOUT_SELINUX_LABEL],
     sharing.flatMap((each) => [...publishedPorts(each), ...apiPublish(plan, each)]),
   ].flat();
@@ -140,14 +140,18 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
   }
 }
 
-function pathsOf({ name, process }: MemberPlan): MemberPaths {
+/** A member's folders inside the container that it runs in. */
+export function containerPaths({ name, host, process }: MemberPlan): MemberPaths {
+  if (host !== undefined) return { config: HOSTED_PATHS.config(name), data: HOSTED_PATHS.data };
   return process === undefined ? CONTAINER_PATHS : { ...CONTAINER_PATHS, config: HOSTED_PATHS.config(name) };
 }
 
 /** Of the members that share a container, only the store has data. */
 function sharedWords(plan: LabPlan, members: readonly MemberPlan[], context: ContainerContext): string[] {
   const volumes = members.flatMap((each) => (each.kind === 'etcd' ? dataVolume(plan, each, context) : []));
-  const commands = members.map((each) => [each.name, memberCommand(plan, each, pathsOf(each))] as const);
+  const commands = members.map(
+    (each) => [each.name, memberCommand(plan, each, containerPaths(each))] as const,
+  );
   return [...volumes, context.image, ...sharedCommand(Object.fromEntries(commands))];
 }
 

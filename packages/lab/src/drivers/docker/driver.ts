@@ -1,10 +1,12 @@
-import { rm } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { controlPlaneNodes, hostedBy, manifestName } from '../../core/control-plane-pods.ts';
-import { memberCommand } from '../../core/member-command.ts';
+import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
-import { tryRun } from '../../run.ts';
+import { run, tryRun } from '../../run.ts';
+import type { Place } from '../../saves/volume-archive.ts';
 import {
   DOCKER_SOCKET,
   type Driver,
@@ -19,6 +21,7 @@ import {
   CONTAINER_PATHS,
   type ContainerContext,
   containerName,
+  containerPaths,
   containerSpec,
   dataVolumeName,
   MEMBER,
@@ -34,8 +37,11 @@ import { prepareEngine } from './lab-engine.ts';
 import { ensureNetwork } from './network.ts';
 import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
 import { engineKind, engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
+import { copyIntoVolume, holdContainers, placesInContainers } from './saves.ts';
 import { onlyLinesOf, sharingWith } from './shared-container.ts';
 import { takeFilesBack } from './take-back.ts';
+
+const COPY_MS = 120_000;
 
 interface Container extends MemberStatus {
   readonly id: string;
@@ -239,6 +245,57 @@ export class DockerDriver implements Driver {
 
   kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
     return this.shellCommand(lab, node, ['sh', MEMBER, ...words]);
+  }
+
+  pathsOf(_lab: DriverLab, member: MemberPlan): MemberPaths {
+    return containerPaths(member);
+  }
+
+  async copyData({ plan }: DriverLab, member: MemberPlan, entry: string, target: string): Promise<void> {
+    const container = isHosted(member) ? hostContainer(plan, member) : containerName(plan, member);
+    await run(
+      ['docker', 'cp', `${container}:${containerPaths(member).data}/${entry}`, target],
+      undefined,
+      COPY_MS,
+    );
+  }
+
+  async replaceEtcdData(
+    lab: DriverLab,
+    member: MemberPlan,
+    write: (folder: string) => Promise<void>,
+  ): Promise<void> {
+    const folder = join(lab.folder.images, 'saves/.renewal.data');
+    await rm(folder, { recursive: true, force: true });
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    try {
+      await write(folder);
+      await copyIntoVolume(containerName(lab.plan, member), member.name, folder);
+    } finally {
+      await rm(folder, { recursive: true });
+    }
+  }
+
+  async volumePlaces(lab: DriverLab): Promise<Place[]> {
+    const states = await this.status(lab);
+    return placesInContainers(
+      membersOf(lab.plan, 'node').map((node) => ({
+        name: node.name,
+        container: containerName(lab.plan, node),
+        isRunning: states.get(node.name)?.state === 'running',
+      })),
+    );
+  }
+
+  async hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>> {
+    // This avoids `start`, which would first check whether the members' image has to be rebuilt.
+    if (!members.some(isHosted))
+      return holdContainers(
+        members.map((member) => containerName(lab.plan, member)),
+        lab.plan.light === true,
+      );
+    await Promise.all(members.map((member) => this.kill(lab, member)));
+    return () => this.start(lab, members);
   }
 
   async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {

@@ -1,5 +1,6 @@
 /** In a light lab of containers, one container holds the members that share a process. Pure. */
 import { UsageError } from '@kubelab/component-base';
+import { describeMember } from '../../core/description.ts';
 import type { LabPlan, MemberPlan } from '../../core/plan.ts';
 
 /** The command of each member, by its name. */
@@ -35,9 +36,8 @@ export function refuseAlone(member: string): never {
   );
 }
 
-export function requireOwnContainers({ driver }: LabPlan, members: readonly MemberPlan[]): void {
-  for (const { name, process } of members)
-    if (driver === 'docker' && process !== undefined) refuseAlone(name);
+export function requireOwnContainers(plan: LabPlan, members: readonly MemberPlan[]): void {
+  for (const member of members) if (!describeMember(plan, member).canStopAlone) refuseAlone(member.name);
 }
 
 /** Filters the log that `words` print for the member with this command. A shared container has one member of each kind. */

@@ -1,24 +1,21 @@
+import { readFile, rm } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
-import type { OpenLab } from '@kubelab/lab';
-import { readApiText } from '@kubelab/lab/api';
-import { listNames } from '@kubelab/lab/plan';
-import {
-  labSite,
-  NODES,
-  Reset,
-  type ResetOutcome,
-  type Revived,
-  type Save,
-  StoreGateway,
-  StoreRefusal,
-  type UndoOptions,
-  VolumeRestore,
-  withUndo,
-} from '@kubelab/lab/saves';
-import { forgetDiscovery } from './kubectl-cache.ts';
+import { readApiText } from '../api.ts';
+import { listNames } from '../core/member-ranges.ts';
+import type { OpenLab } from '../drivers/driver.ts';
+import { VolumeRestore } from './claim-files.ts';
+import { NODES } from './core/objects.ts';
+import { labSite } from './lab-site.ts';
 import { faultOfStore, renewStore } from './renew-store.ts';
+import { Reset, type ResetOutcome } from './reset.ts';
+import type { Save } from './save-folder.ts';
 import { laterNodes, removedNodes, withoutLaterNodes, withRemovedNodes } from './saved-nodes.ts';
+import type { Revived } from './site.ts';
+import { StoreGateway, StoreRefusal } from './store-gateway.ts';
+import { type UndoOptions, withUndo } from './undo.ts';
 
 export interface ResetLabOptions {
   readonly restartsPods: boolean;
@@ -108,4 +105,13 @@ async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
     if (performance.now() > untilMs)
       throw new Error(`the objects were restored, but the API is not responding: ${failure}`);
   }
+}
+
+/** kubectl caches a server's API versions for six hours, and would keep requesting one that a reset has removed. */
+async function forgetDiscovery(kubeconfig: string): Promise<void> {
+  const host = /https:\/\/([^\s"'/]+:\d+)/.exec(await readFile(kubeconfig, 'utf8').catch(() => ''))?.[1];
+  if (host === undefined) return;
+  const cache = process.env.KUBECACHEDIR || join(homedir(), '.kube/cache');
+  const folder = join(cache, 'discovery', host.replaceAll(/[^\w.]/g, '_'));
+  await rm(folder, { recursive: true, force: true }).catch(() => undefined);
 }

@@ -1,25 +1,15 @@
 /** Finds out whether a lab's store works, and rebuilds it from a save if it does not. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
-import type { OpenLab } from '@kubelab/lab';
-import { CONTAINER_PATHS, containerName } from '@kubelab/lab/docker';
-import { inside, isUpstream, type MemberPlan, membersOf } from '@kubelab/lab/plan';
-import {
-  EVENTS,
-  NODES,
-  type Objects,
-  PODS,
-  SaveFolder,
-  StoreCopy,
-  type StoreGateway,
-  StoreRefusal,
-  viaContainer,
-} from '@kubelab/lab/saves';
+import { describeLab } from '../core/description.ts';
+import { inside, membersOf } from '../core/plan.ts';
+import type { OpenLab } from '../drivers/driver.ts';
+import { EVENTS, NODES, type Objects, PODS } from './core/objects.ts';
+import { SaveFolder } from './save-folder.ts';
+import { StoreCopy } from './store-copy.ts';
+import { type StoreGateway, StoreRefusal } from './store-gateway.ts';
 
 /** A store whose members all run, and that has not answered after this time, counts as broken. */
 const ANSWER_MS = 30_000;
@@ -94,7 +84,7 @@ export async function renewStore(
 ): Promise<boolean> {
   const { plan, driver } = lab;
   const members = membersOf(plan, 'etcd');
-  if (members.length === 0 || isUpstream(plan, 'etcd') || members.some(({ host }) => host !== undefined))
+  if (!describeLab(plan).canRebuildEtcd)
     throw new Error(
       `etcd is not working (${fault}), and a reset can only rebuild kubelab's own etcd when it does not run in pods`,
     );
@@ -114,19 +104,10 @@ export async function renewStore(
   for (const kind of ['controller-manager', 'apiserver', 'etcd'] as const)
     for (const member of membersOf(plan, kind)) await driver.kill(lab, member);
   const initialCluster = members.map((member) => `${member.name}=https://${inside(member, 'peer')}`);
-  for (const member of members) {
-    const folder = plan.driver === 'docker' ? `${renewalFile(lab)}.data` : lab.folder.data(member.name);
-    await rm(folder, { recursive: true, force: true });
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    await writeStoreOfKeys(folder, {
-      keys,
-      afterRevision,
-      name: member.name,
-      initialCluster,
-      token: plan.name,
-    });
-    if (plan.driver === 'docker') await moveIntoVolume(lab, member, folder);
-  }
+  for (const member of members)
+    await driver.replaceEtcdData(lab, member, (folder) =>
+      writeStoreOfKeys(folder, { keys, afterRevision, name: member.name, initialCluster, token: plan.name }),
+    );
   await noteRenewal(lab, { revision: afterRevision, isDone: true });
   return remains !== undefined;
 }
@@ -143,17 +124,4 @@ async function remainsOf(store: StoreGateway): Promise<StoreCopy | undefined> {
   );
   // A member that has lost its data and begun alone knows no node.
   return copies.filter(({ objects }) => objects.size > 0).toSorted((a, b) => b.revision - a.revision)[0];
-}
-
-async function moveIntoVolume({ plan }: OpenLab, member: MemberPlan, folder: string): Promise<void> {
-  const via = await viaContainer(containerName(plan, member), false);
-  const unpack = ['sh', '-c', 'find "$0" -mindepth 1 -delete && tar -C "$0" -xof -', CONTAINER_PATHS.data];
-  const pipe = spawn('sh', ['-c', 'tar -C "$0" -cf - member | "$@"', folder, ...via, ...unpack], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-    // The tar of a Mac would add a file of attributes for each.
-    env: { ...process.env, COPYFILE_DISABLE: '1' },
-  });
-  const [messages, [code]] = await Promise.all([text(pipe.stderr), once(pipe, 'close')]);
-  await rm(folder, { recursive: true });
-  if (code !== 0) throw new Error(`the new data did not reach ${member.name}: ${messages.trim()}`);
 }

@@ -1,17 +1,16 @@
 /** Makes a lab's nodes those of a save. Each function returns the lab with its new plan. */
-import {
-  type LabPlan,
-  type MemberPlan,
-  membersOf,
-  nodeNumber,
-  planMember,
-  requestOf,
-  sharedProcessOf,
-} from '@kubelab/lab/plan';
-import { inTurns, type OpenLab } from '@kubelab/lab';
-import { claimOf, claimPlan, writeClaim } from '@kubelab/lab/folder';
-import type { Save } from '@kubelab/lab/saves';
-import { recordMarks } from '../up/label-nodes.ts';
+import { describeLab } from '../core/description.ts';
+import { nodeNumber } from '../core/node-names.ts';
+import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { planMember } from '../core/planning.ts';
+import { requestOf } from '../core/relocate-plan.ts';
+import { sharedProcessOf } from '../core/shared-processes.ts';
+import type { OpenLab } from '../drivers/driver.ts';
+import { claimPlan } from '../folder/allocate.ts';
+import { claimOf, writeClaim } from '../folder/claims.ts';
+import { recordMarks } from '../folder/node-files.ts';
+import { inTurns } from '../operate.ts';
+import type { Save } from './save-folder.ts';
 
 /** The nodes that were added since the save. */
 export function laterNodes({ plan }: OpenLab, save: Save): MemberPlan[] {
@@ -54,9 +53,8 @@ export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLa
     });
     return { ...plan, members: [...plan.members, ...added] };
   });
-  // The balancer forwards the ports of nodes in namespaces, and reads them at its start.
   const hasPorts = removedNodes(lab, save).some((name) => (save.nodes[name]?.ports ?? []).length > 0);
-  if (plan.driver === 'netns' && hasPorts)
+  if (describeLab(plan).balancerForwardsNodePorts && hasPorts)
     await inTurns(membersOf(plan, 'lb'), (lb) => lab.driver.stop(lab, lb));
   return withPlan(lab, next);
 }

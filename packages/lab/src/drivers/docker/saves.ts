@@ -1,8 +1,11 @@
-/** What the command and the image server both do to a lab whose members are containers. */
-import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from '../drivers/docker/containers.ts';
-import { docker, tryDocker } from '../drivers/docker/engine.ts';
-import { CONTROLLER_SIGNALS } from '../drivers/docker/shared-container.ts';
-import type { Place } from './volume-archive.ts';
+/** What saves and resets need from containers: access to their volumes, and a way to stop the controllers. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import type { Place } from '../../saves/volume-archive.ts';
+import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from './containers.ts';
+import { docker, tryDocker } from './engine.ts';
+import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
 /** The words before a command that give it the volumes of a container, which need not run. */
 export async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
@@ -42,4 +45,17 @@ export async function holdContainers(
       isShared ? [signal(CONTROLLER_SIGNALS.start)] : containers.map((one) => docker('start', one)),
     );
   };
+}
+
+/** Replaces the data of a stopped etcd container with the entry `member` of this folder. */
+export async function copyIntoVolume(container: string, name: string, folder: string): Promise<void> {
+  const via = await viaContainer(container, false);
+  const script = ['sh', '-c', 'find "$0" -mindepth 1 -delete && tar -C "$0" -xof -', CONTAINER_PATHS.data];
+  const pipe = spawn('sh', ['-c', 'tar -C "$0" -cf - member | "$@"', folder, ...via, ...script], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+    // On macOS, tar would add a file with the attributes of each file.
+    env: { ...process.env, COPYFILE_DISABLE: '1' },
+  });
+  const [messages, [code]] = await Promise.all([text(pipe.stderr), once(pipe, 'close')]);
+  if (code !== 0) throw new Error(`could not copy the new data to ${name}: ${messages.trim()}`);
 }

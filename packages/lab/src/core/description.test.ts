@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { suite, test } from 'node:test';
+import { composePlan } from '../compose/plan.ts';
+import { testPlan } from '../testing/plans.ts';
+import { describeLab, requireCapability, requireManagedMembers } from './description.ts';
+import { planJoined } from './joining.ts';
+import type { LabPlan } from './plan.ts';
+
+const memberOf = (plan: LabPlan, name: string) =>
+  describeLab(plan).members.find((member) => member.name === name) ?? assert.fail(name);
+
+suite('the description of a lab', () => {
+  test('says how each member runs', () => {
+    assert.equal(memberOf(testPlan(), 'etcd-1').runsAs, 'process');
+    assert.equal(memberOf(testPlan({ driver: 'docker' }), 'etcd-1').runsAs, 'container');
+    assert.equal(memberOf(testPlan({ controlPlanePods: true }), 'etcd-1').runsAs, 'static-pod');
+    assert.equal(
+      memberOf(testPlan({ parts: { upstream: { etcd: '/bin/etcd' } } }), 'etcd-1').program,
+      '/bin/etcd',
+    );
+  });
+
+  test('lets members that share a process stop alone, but not members that share a container', () => {
+    assert.equal(memberOf(testPlan({ light: true }), 'etcd-1').canStopAlone, true);
+    assert.equal(memberOf(testPlan({ light: true, driver: 'docker' }), 'etcd-1').canStopAlone, false);
+  });
+
+  test('has a built-in CNI plugin unless nodes are hollow or the user installs one', () => {
+    const plans = [testPlan(), testPlan({ driver: 'hollow' }), testPlan({ cni: 'none' })];
+    assert.deepEqual(
+      plans.map((plan) => describeLab(plan).hasBuiltInCni),
+      [true, false, false],
+    );
+  });
+
+  test('can rebuild etcd only if it is etcd-lite and does not run in pods', () => {
+    const requests = [
+      {},
+      { controlPlanePods: true },
+      { parts: { upstream: { etcd: '/e' } } },
+      { parts: { store: { urls: [] } } },
+    ];
+    assert.deepEqual(
+      requests.map((request) => describeLab(testPlan(request)).canRebuildEtcd),
+      [true, false, false, false],
+    );
+  });
+
+  test('explains why a capability is missing', () => {
+    const upstream = testPlan({ parts: { upstream: { apiserver: '/bin/kube-apiserver' } } });
+    assert.throws(() => requireCapability(upstream, 'canBeSaved'), /stores them in protobuf/);
+    assert.throws(() => requireCapability(upstream, 'canBeBackedUp'), /uses external ones/);
+    assert.throws(() => requireCapability(upstream, 'keepsTraces'), /runs upstream's kube-apiserver/);
+    requireCapability(upstream, 'keepsSchedulerDecisions');
+
+    const lab = { ...testPlan(), lab: 'first', internalServer: '', server: '' };
+    const place = { address: '10.89.7.200', index: 100, kubeletPort: 10_250 };
+    const joined = planJoined(lab, { name: 'extra', folderName: 'extra', driver: 'netns' }, place);
+    assert.throws(() => requireCapability(joined, 'canBeSaved'), /extra is a node of lab "first"/);
+
+    const compose = { ...composePlan(), compose: { project: 'p', network: 'n', containers: {} } };
+    assert.equal(describeLab(compose).label, 'compose');
+    assert.throws(() => requireManagedMembers(compose, 'remove it', (command) => command), {
+      hint: 'docker compose -p p',
+    });
+  });
+});

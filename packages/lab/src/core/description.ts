@@ -1,0 +1,260 @@
+/**
+ * The description of a lab: its members, what each of them runs, and its capabilities. The stored plan has optional fields for the driver
+ * and for each mode. They are interpreted here, so that other code can ask for what it needs instead of for a mode. Pure.
+ */
+import { UsageError } from '@kubelab/component-base';
+import {
+  type DriverName,
+  type JoinedLab,
+  type LabPlan,
+  type MemberPlan,
+  membersOf,
+  type NodeRuntime,
+} from './plan.ts';
+import { isUpstream, onlyOwnPart, type Part, upstreamProgram } from './upstream.ts';
+
+/** What a driver provides to every lab that it runs. */
+export interface DriverCapabilities {
+  /** Nodes have a container runtime, images and a file system of their own. Otherwise their pods are only simulated. */
+  readonly hasContainers: boolean;
+  /** Pods and Services are reachable: nodes run kube-proxy, DNS and the ingress controller. */
+  readonly hasPodNetwork: boolean;
+  /** Each member has its own address. Otherwise all members share the machine's loopback interface. */
+  readonly hasMemberNetwork: boolean;
+  /** The member network is a bridge that kubelab manages. Nodes with containers can join it, also from other machines. */
+  readonly hasBridge: boolean;
+  /** A supervisor process restarts the members and serves the control service. Otherwise the engine and the image server do. */
+  readonly hasSupervisor: boolean;
+  /** The lab needs the machine's Docker or podman engine, and the members' image. */
+  readonly needsEngine: boolean;
+  /** Nodes run the programs that are installed on the machine, and not those of an image. */
+  readonly usesHostPrograms: boolean;
+  /** The members' data is in volumes that only containers can reach. Otherwise it is in the lab's folder. */
+  readonly keepsDataInVolumes: boolean;
+  /** The driver publishes the members' ports on the machine. Otherwise the members listen on those ports themselves. */
+  readonly publishesPorts: boolean;
+  /** The load balancer forwards the ports that nodes publish, so it has to restart when they change. */
+  readonly balancerForwardsNodePorts: boolean;
+}
+
+const DRIVERS: Readonly<Record<DriverName, DriverCapabilities>> = {
+  docker: {
+    hasContainers: true,
+    hasPodNetwork: true,
+    hasMemberNetwork: true,
+    hasBridge: false,
+    hasSupervisor: false,
+    needsEngine: true,
+    usesHostPrograms: false,
+    keepsDataInVolumes: true,
+    publishesPorts: true,
+    balancerForwardsNodePorts: false,
+  },
+  netns: {
+    hasContainers: true,
+    hasPodNetwork: true,
+    hasMemberNetwork: true,
+    hasBridge: true,
+    hasSupervisor: true,
+    needsEngine: false,
+    usesHostPrograms: true,
+    keepsDataInVolumes: false,
+    publishesPorts: false,
+    balancerForwardsNodePorts: true,
+  },
+  hollow: {
+    hasContainers: false,
+    hasPodNetwork: false,
+    hasMemberNetwork: false,
+    hasBridge: false,
+    hasSupervisor: true,
+    needsEngine: false,
+    usesHostPrograms: false,
+    keepsDataInVolumes: false,
+    publishesPorts: false,
+    balancerForwardsNodePorts: false,
+  },
+};
+
+export const DRIVER_NAMES = Object.keys(DRIVERS) as readonly DriverName[];
+
+/** For code that runs before there is a plan, such as the checks of `up` and `doctor`. */
+export function describeDriver(driver: DriverName): DriverCapabilities {
+  return DRIVERS[driver];
+}
+
+/** A member with what it runs. Do not store it in a plan, which would then keep the derived fields. */
+export interface MemberDescription extends MemberPlan {
+  /** A process or container may be shared with other members; see `process`. */
+  readonly runsAs: 'process' | 'container' | 'static-pod';
+  /** The path of the upstream program that the member runs. Undefined if it runs kubelab's own. */
+  readonly program: string | undefined;
+  /** False if the member shares a container, which the engine can only stop as a whole. */
+  readonly canStopAlone: boolean;
+  /** Whether the member is the leader of its kind without holding a Lease. */
+  readonly leadsUnelected: boolean;
+}
+
+export function describeMember(plan: LabPlan, member: MemberPlan): MemberDescription {
+  const { kind, host, process } = member;
+  const ownUnit = plan.driver === 'docker' ? 'container' : 'process';
+  const isElected = kind === 'scheduler' || kind === 'controller-manager';
+  return {
+    ...member,
+    runsAs: host === undefined ? ownUnit : 'static-pod',
+    program: upstreamProgram(plan, kind),
+    canStopAlone: ownUnit === 'process' || process === undefined,
+    // A light lab never gets more replicas, and renewing Leases would be most of its work when idle.
+    leadsUnelected: plan.light === true && isElected && membersOf(plan, kind).length === 1,
+  };
+}
+
+/** Capabilities that a command can demand with `requireCapability`. */
+interface RequiredCapabilities {
+  /** The lab has its own API servers and certificate authority. The folder of a node that joined another lab has neither. */
+  readonly hasControlPlane: boolean;
+  /** `save` and `reset` work. */
+  readonly canBeSaved: boolean;
+  readonly canBeBackedUp: boolean;
+  /** The API servers record which write caused which, for `trace`. */
+  readonly keepsTraces: boolean;
+  /** The scheduler keeps the scores of its recent decisions, for `why`. */
+  readonly keepsSchedulerDecisions: boolean;
+  /** The etcd members serve their Raft logs, for the dashboard. */
+  readonly servesRaftLog: boolean;
+}
+
+export interface LabDescription extends DriverCapabilities, RequiredCapabilities {
+  readonly members: readonly MemberDescription[];
+  /** The name of the lab whose cluster the nodes belong to. It differs from the plan's name for a node that joined. */
+  readonly cluster: string;
+  /** The driver, as `kubelab labs` shows it. */
+  readonly label: DriverName | 'compose';
+  /** The value of `kubelab node --runtime`. */
+  readonly runtime: NodeRuntime | 'hollow';
+  /** Nodes have a pod network as soon as they start. Otherwise there is none, or the user has to install a CNI plugin. */
+  readonly hasBuiltInCni: boolean;
+  /** kubelab stores the plan, and creates and removes the members, their network and their files. Otherwise Compose does. */
+  readonly managesMembers: boolean;
+  /** etcd starts in the API server's process, so there is no need to wait for it separately. */
+  readonly hasEmbeddedEtcd: boolean;
+  /** etcd runs outside the lab, which has no etcd members. */
+  readonly hasExternalEtcd: boolean;
+  /** kubelab can read the data files of the etcd members. */
+  readonly canReadEtcdFiles: boolean;
+  /** A reset can replace the data files of the etcd members. */
+  readonly canRebuildEtcd: boolean;
+  /** The API servers have a gRPC port in addition to REST. */
+  readonly hasGrpcApi: boolean;
+  /** The API servers create the RBAC roles of the lab's members. Otherwise `up` does, before it starts those members. */
+  readonly hasBuiltInRoles: boolean;
+  /** Pods may name a node that does not exist, as those that represent the control plane do. Upstream's pod GC deletes such pods. */
+  readonly keepsPodsWithoutNode: boolean;
+  /** The type of the key that signs service account tokens. An EC key is much faster to generate. */
+  readonly tokenKey: 'ec' | 'rsa';
+  /** How a node that joined reaches the lab. Undefined if the lab has its own control plane. */
+  readonly remote: Pick<JoinedLab, 'server' | 'images' | 'registryForward'> | undefined;
+}
+
+/** Plans are immutable, and a description is needed for each of up to a thousand members. */
+const descriptions = new WeakMap<LabPlan, LabDescription>();
+
+export function describeLab(plan: LabPlan): LabDescription {
+  const description = descriptions.get(plan) ?? resolve(plan);
+  descriptions.set(plan, description);
+  return description;
+}
+
+function resolve(plan: LabPlan): LabDescription {
+  const driver = DRIVERS[plan.driver];
+  const members = plan.members.map((member) => describeMember(plan, member));
+  const isOwn = (part: Part) => !isUpstream(plan, part);
+  const hasControlPlane = plan.joined === undefined;
+  const managesMembers = plan.compose === undefined;
+  const canReadEtcdFiles = plan.store === undefined && isOwn('etcd');
+  const etcd = members.filter(({ kind }) => kind === 'etcd');
+  return {
+    ...driver,
+    members,
+    cluster: plan.joined?.lab ?? plan.name,
+    label: managesMembers ? plan.driver : 'compose',
+    runtime: driver.hasContainers ? (plan.runtime ?? 'docker') : 'hollow',
+    hasBuiltInCni: driver.hasPodNetwork && plan.cni !== 'none',
+    hasControlPlane,
+    managesMembers,
+    canBeSaved: hasControlPlane && isOwn('apiserver'),
+    canBeBackedUp: managesMembers && plan.upstream === undefined && plan.store === undefined,
+    keepsTraces: isOwn('apiserver'),
+    keepsSchedulerDecisions: isOwn('scheduler'),
+    servesRaftLog: isOwn('etcd'),
+    hasEmbeddedEtcd: plan.light === true,
+    hasExternalEtcd: plan.store !== undefined,
+    canReadEtcdFiles,
+    canRebuildEtcd:
+      canReadEtcdFiles && etcd.length > 0 && etcd.every(({ runsAs }) => runsAs !== 'static-pod'),
+    hasGrpcApi: isOwn('apiserver'),
+    hasBuiltInRoles: isOwn('apiserver'),
+    keepsPodsWithoutNode: isOwn('controller-manager'),
+    tokenKey: plan.light === true ? 'ec' : 'rsa',
+    remote: plan.joined,
+  };
+}
+
+/** Throws a usage error that says why the lab lacks the capability. `hint` replaces the usual advice. */
+export function requireCapability(
+  plan: LabPlan,
+  capability: keyof RequiredCapabilities,
+  hint?: string,
+): void {
+  if (describeLab(plan)[capability]) return;
+  const [message, usualHint] = reasonFor(plan, capability);
+  throw new UsageError(message, hint ?? usualHint);
+}
+
+/** Throws a usage error unless kubelab manages the members. `instead` gets the Compose command and returns the advice. */
+export function requireManagedMembers(
+  plan: LabPlan,
+  what: string,
+  instead: (compose: string) => string,
+): void {
+  if (!describeLab(plan).managesMembers)
+    throw new UsageError(managedByCompose(what), instead(composeCommand(plan)));
+}
+
+/** The first words of a Compose command for this lab's project. */
+export function composeCommand({ compose }: LabPlan): string {
+  return compose === undefined ? 'docker compose' : `docker compose -p ${compose.project}`;
+}
+
+function managedByCompose(what: string): string {
+  return `the lab in this folder is managed by Compose, so kubelab cannot ${what}`;
+}
+
+const USE_EXPORT = 'use "kubelab export" to write its objects as manifests';
+
+function reasonFor(plan: LabPlan, capability: keyof RequiredCapabilities): [message: string, hint?: string] {
+  const { cluster, hasControlPlane, managesMembers } = describeLab(plan);
+  const isNode = `${plan.name} is a node of lab "${cluster}"`;
+  switch (capability) {
+    case 'hasControlPlane':
+      return [isNode, 'run the command in that lab'];
+    case 'canBeSaved':
+      return hasControlPlane
+        ? [
+            `a reset has to read pods and nodes, and the kube-apiserver of lab "${plan.name}" stores them in protobuf`,
+          ]
+        : [isNode, 'save or reset that lab instead'];
+    case 'canBeBackedUp':
+      if (!managesMembers) return [managedByCompose('back it up'), USE_EXPORT];
+      return [
+        `only labs that run kubelab's own components can be backed up, and lab "${plan.name}" uses external ones`,
+        `${USE_EXPORT}, or "etcdctl snapshot save" to back up etcd`,
+      ];
+    case 'keepsTraces':
+      return [onlyOwnPart(plan, 'apiserver', 'API server keeps traces')];
+    case 'keepsSchedulerDecisions':
+      return [onlyOwnPart(plan, 'scheduler', 'scheduler keeps a table of its decisions')];
+    case 'servesRaftLog':
+      return [onlyOwnPart(plan, 'etcd', 'etcd shows its log')];
+  }
+}

@@ -1,0 +1,38 @@
+import type { SourceFile } from './source-files.ts';
+
+/** The packages that deal with labs. In the Kubernetes components, "driver", "upstream" and "hollow" mean other things. */
+const LAB_PACKAGES = ['lab', 'supervisor', 'node', 'images', 'cli', 'learn', 'dashboard'];
+
+/** The code that has to know the modes: it turns flags and configuration files into a plan and its description, or it is a driver. */
+const RESOLVERS = [
+  /^packages\/lab\/src\/core\/(description|planning|shared-processes|upstream|control-plane-pods)\.ts$/,
+  /^packages\/lab\/src\/(drivers|compose)\//,
+  /^packages\/cli\/src\/up\/(request|choose-driver|choose-parts|choose-runtime)\.ts$/,
+  /^packages\/cli\/src\/kind\/core\/cluster-config\.ts$/,
+];
+
+const DRIVER = "'(?:docker|netns|hollow|compose)'";
+
+/** Tests of the driver or a mode. Printing the driver's name or passing it on is not a test. */
+const MODE_TESTS = [
+  new RegExp(`[=!]== ${DRIVER}|case ${DRIVER}`),
+  /\b[dD]river(\.name)? [=!]== (?!undefined)|[=!]== [\w.?]*\bdriver\b/,
+  /\.(light|compose|joined|upstream|store|controlPlanePods|host) [=!]== (true|undefined)/,
+  /\b(light|compose|joined|upstream|host) [=!]== (true|undefined)/,
+  /\b(plan|current|before)\??\.(light|compose|joined|upstream)\b/,
+  /\b(isUpstream|upstreamProgram|controlPlaneNodes|hostedBy)\(/,
+  /\bis(Hollow|Light|Joined|(Of)?Compose|Netns|Docker)\b(?!:)/,
+];
+
+/** The lines that test a lab's driver or mode instead of reading its description, each as `path:line: text`. */
+export function modeTests(files: readonly SourceFile[]): string[] {
+  return files
+    .filter(({ pkg, path, isTest }) => LAB_PACKAGES.includes(pkg) && path.startsWith('packages/') && !isTest)
+    .filter(({ path }) => !RESOLVERS.some((resolver) => resolver.test(path)))
+    .flatMap(({ path, text }) =>
+      text.split('\n').flatMap((line, i) => {
+        const isMatch = !/^\s*(\/\/|\/?\*)/.test(line) && MODE_TESTS.some((test) => test.test(line));
+        return isMatch ? [`${path}:${i + 1}: ${line.trim()}`] : [];
+      }),
+    );
+}
