@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { helpText } from '@kubelab/component-base';
 import { documentPaths, read } from './excerpts.ts';
+import { helpToMarkdown } from './flag-reference.ts';
 import { withTables } from './generated-tables.ts';
 
 test('the generated tables in the documents are up to date', () => {
-  assert.ok(documentPaths().includes('docs/reference/unimplemented.md'));
+  for (const name of ['unimplemented', 'commands', 'components', 'feature-gates']) {
+    assert.ok(documentPaths().includes(`docs/reference/${name}.md`));
+    assert.match(read(`docs/reference/${name}.md`), /<!-- table: /);
+  }
   for (const path of documentPaths())
     assert.equal(read(path), withTables(read(path)), `${path} is stale: run "npm run weave"`);
 });
@@ -15,4 +20,22 @@ test('old rows are replaced, and an unknown table is an error', () => {
   assert.match(updated, /^Before\.\n.*\| Type \| Field \|.*\nAfter\.$/s);
   assert.doesNotMatch(updated, /stale/);
   assert.throws(() => withTables(page('other')), /no generated table "other"/);
+});
+
+test('a help text becomes a section with a table of flags, and special characters are escaped', () => {
+  const help = helpText('kubelab x <a|b>', 'Prints <a>.', {
+    all: { type: 'boolean', description: 'include *' },
+    wait: { type: 'duration', default: 2000, description: 'a|b' },
+  });
+  assert.deepEqual(helpToMarkdown('x', help).split('\n').filter(Boolean), [
+    '## x',
+    '```text',
+    'kubelab x <a|b>',
+    '```',
+    'Prints \\<a>.',
+    '| Flag | Type | Description |',
+    '| --- | --- | --- |',
+    '| `--all` | boolean | include \\* |',
+    '| `--wait` | duration | a\\|b (default 2s) |',
+  ]);
 });

@@ -1,11 +1,11 @@
 /** Tables that `npm run weave` generates from the sources. A document shows one between `<!-- table: NAME -->` and `<!-- /table -->`. */
 import { resources } from '@kubelab/api/server';
-import { type Feature, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
+import { type Feature, FEATURE_GAPS, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { parse } from 'yaml';
 import { conditionText, GAPS } from '../packages/apiserver/src/unimplemented/gaps.ts';
 import { POD_FIELDS } from '../packages/apiserver/src/versions/gated-rules.ts';
 import { read } from './excerpts.ts';
-import { featureGapRows } from './feature-gap-table.ts';
+import { flagReference } from './flag-reference.ts';
 
 /** The first row is the header. */
 type Rows = readonly (readonly string[])[];
@@ -32,11 +32,42 @@ function droppedFields(): Rows {
   return [['Type', 'Field', 'Feature gate'], ...rows];
 }
 
-const TABLES: Readonly<Record<string, () => Rows>> = {
+const STAGES = { ALPHA: 'alpha', BETA: 'beta', '': 'stable', DEPRECATED: 'deprecated' } as const;
+
+function gatesWithEffect(): Rows {
+  const rows = Object.entries(KNOWN_FEATURES).flatMap(([name, { isDefault, stage, switches }]) =>
+    switches === undefined ? [] : [[codes([name]), isDefault ? 'on' : 'off', STAGES[stage], switches]],
+  );
+  return [['Feature gate', 'Default', 'Stage', 'Enables'], ...rows];
+}
+
+function gatesWithoutEffect(): Rows {
+  const gates = Object.entries(KNOWN_FEATURES).filter(([, { switches }]) => switches === undefined);
+  const groups = Map.groupBy(
+    gates,
+    ([, { stage, isDefault, isLocked }]) =>
+      `${STAGES[stage]}, ${isLocked ? 'locked ' : ''}${isDefault ? 'on' : 'off'}`,
+  );
+  const rows = [...groups].map(([state, group]) => [state, codes(group.map(([name]) => name))]);
+  return [
+    ['Stage and default', 'Feature gates'],
+    ...rows.toSorted((a, b) => String(a).localeCompare(String(b))),
+  ];
+}
+
+/** Each entry returns the rows of one table, or Markdown with several tables. */
+const TABLES: Readonly<Record<string, () => Rows | string>> = {
+  'command-flags': () => flagReference('commands'),
+  'component-flags': () => flagReference('components'),
   'dropped-fields': droppedFields,
+  'feature-gates-with-effect': gatesWithEffect,
+  'feature-gates-without-effect': gatesWithoutEffect,
   'fields-stored-for-others': () => listedAs('stored-for-others'),
   'fields-unused-upstream': () => listedAs('unused-upstream'),
-  'unimplemented-feature-gates': featureGapRows,
+  'unimplemented-feature-gates': () => [
+    ['Feature gate', 'What is missing'],
+    ...Object.entries(FEATURE_GAPS).map(([name, gap]) => [codes([name]), gap]),
+  ],
   'unimplemented-fields': () => [
     ['Type', 'Field', 'What happens instead', 'Reported by'],
     ...GAPS.map((gap) => [
@@ -48,12 +79,16 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   ],
 };
 
+function toMarkdown([header = [], ...rows]: Rows): string {
+  return [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+}
+
 /** Returns the document with the current rows in each of its generated tables. */
 export function withTables(document: string): string {
   return document.replaceAll(/<!-- table: (\S+) -->\n[\s\S]*?<!-- \/table -->/g, (_, name: string) => {
-    const [header, ...rows] = TABLES[name]?.() ?? [];
-    if (header === undefined) throw new Error(`there is no generated table "${name}"`);
-    const lines = [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`);
-    return [`<!-- table: ${name} -->`, '', ...lines, '', '<!-- /table -->'].join('\n');
+    const table = TABLES[name]?.();
+    if (table === undefined) throw new Error(`there is no generated table "${name}"`);
+    const text = typeof table === 'string' ? table : toMarkdown(table);
+    return [`<!-- table: ${name} -->`, text, '<!-- /table -->'].join('\n\n');
   });
 }

@@ -32,7 +32,7 @@ for (const [setting, message] of refused) {
 }
 
 test('the gates that change something are told to users', () => {
-  const page = readFileSync(new URL('../../../../docs/configuration.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/reference/feature-gates.md', import.meta.url), 'utf8');
   const told = [...page.matchAll(/^\| `(\w+)` \| (on|off) \|/gm)].map(([, name, state]) => [name, state]);
   const switching = Object.entries(KNOWN_FEATURES).filter(([, { switches }]) => switches !== undefined);
   deepEqual(
