@@ -25,7 +25,7 @@ function quoted(title: RegExp): string {
   return result;
 }
 
-/** The row of a measure in the table of results. The table before it, which describes the measures, has the same first column. */
+/** Finds a benchmark's result. It takes the last match, because the table that describes the benchmarks has the same first column. */
 function measured(name: string): { title: string; result: string } {
   const [title = '', result] =
     rowsOf('bench/README.md').findLast(([first = '']) => first.startsWith(`\`${name}\``)) ?? [];
@@ -75,7 +75,7 @@ test("every row in the README's table of figures is checked", () => {
   assert.equal(rows.length, CHECKS.length);
 });
 
-test('the manual asks for the Node.js version that package.json requires', () => {
+test('the manual states the Node.js version that package.json requires', () => {
   const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
   for (const page of ['README.md', 'CONTRIBUTING.md', 'docs/machines.md', 'docs/library.md'])
     assert.equal(`>=${figure(read(page), /Node\.js (\d+)/)}`, engines.node, page);

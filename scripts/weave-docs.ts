@@ -1,4 +1,4 @@
-/** Brings the excerpts of code and the generated tables in `docs/` up to date: `npm run weave`. */
+/** Updates the code excerpts and generated tables in `docs/`: `npm run weave`. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { documentPaths, excerptsOfSources, read, ROOT, woven } from './excerpts.ts';

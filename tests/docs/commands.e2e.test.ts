@@ -10,7 +10,7 @@ function flagsOf(command: string): string[] {
   return [...own.matchAll(/ (--[a-z][a-z-]*)/g)].map(([, flag = '']) => flag);
 }
 
-test('every command of the manual is in a play, or in a test that uses its flags', () => {
+test('every shell command in the manual is run verbatim, or covered by a test that uses its flags', () => {
   const wrong = PAGES.flatMap((page) => {
     const commands = commandsOf(page);
     const played = PLAYS.filter((play) => play.page === page).flatMap((play) => commandsIn(play, commands));
@@ -24,12 +24,12 @@ test('every command of the manual is in a play, or in a test that uses its flags
   assert.deepEqual(wrong, []);
 });
 
-test('every play has commands', () => {
+test('every entry in plays.ts selects at least one command', () => {
   const empty = PLAYS.filter((play) => commandsIn(play, commandsOf(play.page)).length === 0);
   assert.deepEqual(empty, []);
 });
 
-test('the commands, flags and npm scripts that sentences of the manual name exist', async () => {
+test('all commands, flags and npm scripts mentioned in the manual exist', async () => {
   const quotations = PAGES.flatMap((page) => quotationsOf(page));
   const { scripts } = JSON.parse(read('package.json')) as { scripts: object };
   const wrong = quotations.filter(
@@ -39,7 +39,7 @@ test('the commands, flags and npm scripts that sentences of the manual name exis
   for (const [name, texts = []] of Object.entries(
     Object.groupBy(calls, (text) => String(text.split(' ')[1])),
   )) {
-    // The flags of these two belong to a further word.
+    // The flags after these two belong to kubectl or to a subcommand.
     if (name === 'kubectl' || name === 'etcd-lite') continue;
     const { code, stdout } = await execute(`${ROOT}/kubelab`, [name, '--help']);
     const isKnown = (flag: string) => flag === '--help' || new RegExp(`${flag}(?![a-z-])`).test(stdout);

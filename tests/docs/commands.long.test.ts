@@ -16,7 +16,7 @@ const skip =
   (busybox === undefined && 'no static busybox is installed') ||
   (await reserveEngine());
 
-/** A person looks before typing on, and so a command that fetches something is tried until it is there. */
+/** Shell helpers. `soon` retries a request, because a reader would wait for the application to start. */
 const PRELUDE = `set -e -o pipefail
 unset NODE_TEST_CONTEXT
 served=
@@ -27,12 +27,12 @@ curl() { command curl --fail --silent --show-error --max-time 5 --noproxy '*' "$
 trap unserve EXIT
 set -x`;
 
-/** A folder that looks like a clone to the commands, and that holds their files and their labs. */
-class Desk {
+/** A temporary folder that imitates a clone, and holds the files and labs that the commands create. */
+class Workspace {
   readonly folder = mkdtempSync(join(tmpdir(), 'kubelab-manual-'));
 
-  /** `up` gets the driver as a flag, because the machine's engine would otherwise decide on it. */
-  async furnish(driver: string): Promise<void> {
+  /** The launcher passes `--driver` to `up`, which would otherwise pick Docker if it is running. */
+  async prepare(driver: string): Promise<void> {
     for (const name of ['package.json', 'packages', 'scripts', 'node_modules', '.cache'])
       await symlink(join(ROOT, name), join(this.folder, name));
     const launcher = `#!/bin/sh
@@ -63,8 +63,8 @@ exec '${ROOT}/kubelab' "$@"\n`;
   }
 }
 
-/** The usual ports are those of the first lab of a machine. */
-async function withPortsOf({ folder }: Desk, script: string): Promise<string> {
+/** The manual shows the default ports. This replaces them with the ports that the lab actually got. */
+async function withPortsOf({ folder }: Workspace, script: string): Promise<string> {
   const path = join(folder, 'up.log');
   if (!existsSync(path)) return script;
   const printed = await readFile(path, 'utf8');
@@ -83,42 +83,42 @@ function scriptOf(play: Play): string {
 }
 
 function titleOf({ page, from }: Play): string {
-  return `the commands of ${page} work${from === undefined ? '' : `, from ${from.source} on`}`;
+  return `the commands in ${page} work${from === undefined ? '' : `, starting at ${from.source}`}`;
 }
 
-suite('the manual, in the usual lab', { skip }, () => {
-  const desk = new Desk();
+suite('manual pages that share a lab', { skip }, () => {
+  const workspace = new Workspace();
   let stopEngine = () => Promise.resolve();
 
   before(async () => {
     stopEngine = await startEngine();
-    await desk.furnish('netns');
-    await writeTestImage(join(desk.folder, 'web.tar'), String(busybox), { name: 'web:1' });
-    await desk.run(`docker load --input web.tar
+    await workspace.prepare('netns');
+    await writeTestImage(join(workspace.folder, 'web.tar'), String(busybox), { name: 'web:1' });
+    await workspace.run(`docker load --input web.tar
       ./kubelab up 2>&1 | tee up.log
       kubectl create deployment web --image=web:1 --replicas=2 --port=8080
       kubectl rollout status deployment/web --timeout=2m`);
   });
   after(async () => {
-    await desk.run(await withPortsOf(desk, 'docker rmi web:1 localhost:5000/web:1 || true'));
-    await desk.clear();
+    await workspace.run(await withPortsOf(workspace, 'docker rmi web:1 localhost:5000/web:1 || true'));
+    await workspace.clear();
     await stopEngine();
   });
 
   for (const play of PLAYS.filter(({ lab }) => lab === 'usual'))
-    test(titleOf(play), async () => void (await desk.run(await withPortsOf(desk, scriptOf(play)))));
+    test(titleOf(play), async () => void (await workspace.run(await withPortsOf(workspace, scriptOf(play)))));
 });
 
-suite('the manual, in labs of its own', { skip }, () => {
+suite('manual pages that create their own labs', { skip }, () => {
   for (const play of PLAYS.filter(({ lab }) => lab !== 'usual')) {
     const needsUpstream = play.page === 'docs/upstream.md' && !existsSync(join(ROOT, '.cache/upstream/bin'));
     test(titleOf(play), { skip: needsUpstream && 'Kubernetes is not installed' }, async (t) => {
-      const desk = new Desk();
-      t.after(() => desk.clear());
-      await desk.furnish(typeof play.lab === 'object' ? play.lab.own : 'hollow');
-      if (play.lab !== 'none') await desk.run(scriptOf(play));
+      const workspace = new Workspace();
+      t.after(() => workspace.clear());
+      await workspace.prepare(typeof play.lab === 'object' ? play.lab.own : 'hollow');
+      if (play.lab !== 'none') await workspace.run(scriptOf(play));
       else
-        await desk.run(
+        await workspace.run(
           `ip link set lo up; ip address add 10.0.0.1/24 dev lo\n${scriptOf(play)}`,
           'unshare',
           '--net',

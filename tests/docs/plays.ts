@@ -1,25 +1,26 @@
-/** Says how each command of the manual is run: as it is written, by `commands.long.test.ts`, or by another test. */
+/** Lists how each shell command in the manual is tested: `commands.long.test.ts` runs it verbatim, or another test covers it. */
 
+/** A sequence of commands from one page, which runs as one script. */
 export interface Play {
   readonly page: string;
   /**
-   * `usual`: the lab with containers that the plays share, which has a Deployment `web`. `own`: the page makes a lab itself, on that driver.
-   * `none`: the commands get a network of their own.
+   * `usual`: the shared lab with containers, which has a Deployment `web`. `own`: the commands create their own lab with that driver.
+   * `none`: the commands need no lab, and run in a separate network namespace.
    */
   readonly lab: 'usual' | { readonly own: 'netns' | 'hollow' } | 'none';
-  /** The page's commands from the one that matches `from`, and before the one that matches `until`. */
+  /** The play starts at the command that matches `from`, and stops before the one that matches `until`. */
   readonly from?: RegExp;
   readonly until?: RegExp;
-  /** What the page's text assumes. */
+  /** A script that sets up what the page assumes. */
   readonly before?: string;
-  /** What the page's text promises. */
+  /** A script that checks the result and cleans up. */
   readonly after?: string;
 }
 
 /** Commands that run until they are interrupted. Each runs in the background until the next one, or until the play ends. */
 export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lite --)/;
 
-/** Commands that need what a play cannot give, with the test that runs each. */
+/** Commands that need more setup than a play provides, each with the test that covers it. */
 export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = [
   [/^npm test\b/, 'scripts/test.sh'],
   [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],
@@ -42,7 +43,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
 const READY = 'kubectl wait --for=condition=Ready --timeout=2m';
 const AVAILABLE = 'kubectl wait --for=condition=Available --timeout=2m';
 
-/** The plays on the usual lab follow each other in this order. */
+/** Plays that use the shared lab run in this order. */
 export const PLAYS: readonly Play[] = [
   { page: 'docs/how-kubernetes-works.md', lab: 'usual', after: './kubelab start node-2' },
   { page: 'docs/troubleshooting.md', lab: 'usual' },
@@ -119,7 +120,7 @@ export const PLAYS: readonly Play[] = [
   },
 ];
 
-/** The commands of the page that this play runs. */
+/** Selects the play's commands from those of its page. */
 export function commandsIn({ from, until }: Play, ofPage: readonly string[]): string[] {
   const first = from === undefined ? 0 : ofPage.findIndex((command) => from.test(command));
   const end = until === undefined ? ofPage.length : ofPage.findIndex((command) => until.test(command));
