@@ -1,4 +1,4 @@
-/** Which versions of built-in kinds Kubernetes is giving up, with the warning that every request for them gets. */
+/** The deprecated versions of built-in kinds, and the warning that requests for them receive. */
 import { groupVersion } from './meta.ts';
 
 type Release = `v1.${number}`;

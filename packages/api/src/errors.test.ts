@@ -6,7 +6,7 @@ import * as field from './field-errors.ts';
 const pods = { group: '', resource: 'pods', kind: 'Pod' };
 const deployments = { group: 'apps', resource: 'deployments', kind: 'Deployment' };
 
-test('each refusal has upstream code, reason and message', () => {
+test("each error has upstream's code, reason and message", () => {
   const cases: [error: ApiError, code: number, reason: string, message: string][] = [
     [errors.notFound(pods, 'web'), 404, 'NotFound', 'pods "web" not found'],
     [errors.notFound(deployments, 'web'), 404, 'NotFound', 'deployments.apps "web" not found'],
@@ -48,7 +48,7 @@ test('each refusal has upstream code, reason and message', () => {
   }
 });
 
-test('Invalid names the Kind and carries one cause a field', () => {
+test('an Invalid error names the kind and has one cause per field', () => {
   const error = errors.invalid(deployments, 'web', [
     field.invalid('spec.replicas', -1, 'must be greater than or equal to 0'),
     field.required('spec.template.spec.containers'),
@@ -73,7 +73,7 @@ test('Invalid names the Kind and carries one cause a field', () => {
   });
 });
 
-test('field errors read as upstream writes them', () => {
+test("field errors are formatted like upstream's", () => {
   const cases: [error: field.FieldError, want: string][] = [
     [field.notSupported('a', 'x', ['A', 'B']), 'a: Unsupported value: "x": supported values: "A", "B"'],
     [field.forbidden('a', 'no'), 'a: Forbidden: no'],
@@ -87,7 +87,7 @@ test('field errors read as upstream writes them', () => {
   for (const [error, want] of cases) assert.equal(field.fieldErrorMessage(error), want);
 });
 
-test('isStatus and hasCause read errors by their data', () => {
+test('isStatus and hasCause check the Status of an error', () => {
   const causes = [{ reason: 'NamespaceTerminating', message: 'x', field: 'metadata.namespace' }];
   const error = errors.forbidden(pods, 'web', 'x', causes);
   assert.equal(isStatus(error, 'NotFound', 'Forbidden'), true);
@@ -97,7 +97,7 @@ test('isStatus and hasCause read errors by their data', () => {
   assert.equal(apiErrorFrom({ code: 404, message: 'gone' }).reason, 'NotFound');
 });
 
-test('`ignoring` gives undefined for the reasons that it names, and throws all other errors on', async () => {
+test('`ignoring` returns undefined for the given reasons, and rethrows other errors', async () => {
   const failing = (error: Error) => Promise.reject(error).catch(ignoring('NotFound', 'Conflict'));
   assert.equal(await failing(errors.notFound(pods, 'web')), undefined);
   assert.equal(await failing(errors.conflict(pods, 'web')), undefined);

@@ -5,7 +5,7 @@
 import { errorMessage } from '@kubelab/component-base/errors';
 import { type FieldError, fieldErrorBody, fieldErrorsMessage } from './field-errors.ts';
 
-/** The reason that an answer has if it names none. */
+/** The default reason for each HTTP status code. */
 const REASON_OF_CODE = {
   400: 'BadRequest',
   401: 'Unauthorized',
@@ -101,7 +101,7 @@ export function isStatus(err: unknown, ...reasons: StatusReason[]): err is ApiEr
   return reasons.length === 0 || (err.reason !== undefined && reasons.includes(err.reason));
 }
 
-/** For a promise's `catch`: an error with one of these reasons gives undefined, and any other is thrown on. */
+/** Returns a `catch` handler that turns errors with one of these reasons into undefined, and rethrows all others. */
 export function ignoring(...reasons: [StatusReason, ...StatusReason[]]): (err: unknown) => undefined {
   return (err) => {
     if (!isStatus(err, ...reasons)) throw err;
@@ -287,7 +287,7 @@ export const errors = {
     return failure(504, 'Timeout', `Timeout: ${why}`, retryAfter(retryAfterSeconds) ?? {});
   },
 
-  /** The client knows a newer state than this server. */
+  /** The client asked for a newer resourceVersion than this server has seen. */
   tooLargeResourceVersion(asked: number | string, current: number | string): ApiError {
     const error = errors.timeout(`Too large resource version: ${asked}, current: ${current}`, 1);
     const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }];

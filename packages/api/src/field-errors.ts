@@ -105,7 +105,7 @@ export function* validateEach<T, Finding>(
   for (const [item, at] of withPaths(list, path)) yield* validate(item, at);
 }
 
-/** Adds the value to those that were seen. It is an error if it was among them. */
+/** Reports a duplicate if the value is already in `seen`, and then adds it. */
 export function* unique<T>(field: string, value: T, seen: Set<T>): Iterable<FieldError> {
   if (seen.has(value)) yield duplicate(field, value);
   seen.add(value);

@@ -53,7 +53,7 @@ test('objects are found by key, namespace, owner and index', () => {
   assert.throws(() => indexer.byIndex('none', 'x'));
 });
 
-test('IDX-1 every index holds exactly what its function says, after any changes', () => {
+test('IDX-1 indexes stay consistent with their index functions after any sequence of changes', () => {
   const name = fc.constantFrom('a', 'b', 'c');
   const step = fc.record({ name, namespace: fc.constantFrom('x', 'y'), app: name, remove: fc.boolean() });
   fc.assert(

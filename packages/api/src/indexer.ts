@@ -1,8 +1,8 @@
 /**
- * A keyed collection with indexes: what informers keep and the API server's watch cache lists from.
- * Reads: nothing. Writes: itself. Objects in it are shared and therefore read-only.
+ * An indexed collection of objects, used by informers and by the API server's watch cache. Its objects are shared, so treat them as
+ * read-only.
  * Invariants
- *   IDX-1  every index holds exactly the keys of the objects whose index function gives that value
+ *   IDX-1  for each value, an index holds exactly the keys of the objects for which its function returns that value
  */
 import { controllerOf } from './helpers/owners.ts';
 import { objectKey } from './helpers/object-key.ts';
@@ -96,7 +96,7 @@ export class Indexer<T extends KubeObject> {
     return this.byIndex(NAMESPACE, namespace);
   }
 
-  /** Throws for an unknown index name, because that is an error of the caller. */
+  /** Throws for an unknown index name, because that is a bug in the caller. */
   byIndex(name: string, value: string): T[] {
     const index = this.#indexes.get(name);
     if (index === undefined) throw new Error(`no index named ${name}`);

@@ -1,6 +1,6 @@
 /**
- * Everything that is particular to one kind. The built-in kinds have their rules in `kinds/<group>/<kind>`, and the API server makes those
- * of a custom resource from its definition. `steps/` does what is the same for all kinds, and asks these rules for the rest.
+ * The behaviour that is specific to one kind. The rules of built-in kinds are in `kinds/<group>/<kind>`, and the API server builds those of
+ * a custom resource from its CRD. `steps/` has the logic that all kinds share, and calls these rules for the rest.
  */
 import type { Feature } from '@kubelab/component-base/feature-gates';
 import type { FieldError } from './field-errors.ts';
@@ -26,15 +26,15 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   readonly allowsUnconditionalUpdate?: boolean;
   /** The versions whose fields differ from those of the stored one, by apiVersion. */
   readonly conversions?: Readonly<Record<string, Conversion>>;
-  /** Where the object has the spec of a pod. */
+  /** The path of the pod spec within the object. */
   readonly podSpecPath?: string;
   /** The fields that are dropped while their gate is off. `[]` stands for each element of a list, `{}` for each value of a map. */
   readonly gatedFields?: Readonly<Partial<Record<Feature, readonly string[]>>>;
 
   applyDefaults?(object: T): void;
-  /** The part whose changes `metadata.generation` counts. Without this rule, the kind has no generation. */
+  /** Returns the part of the object whose changes increment `metadata.generation`. Without this rule, the kind has no generation. */
   desiredState?(object: T): unknown;
-  /** The status of a new object, whatever its creator has written. Default: `{}`. */
+  /** The initial status of a new object. It replaces any status that the client sent. Default: `{}`. */
   firstStatus?(object: T): unknown;
   /** Sets the time of taints that have none. */
   stampTaints?(object: T, now: string, old: T | undefined): void;
@@ -43,7 +43,10 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   prepareForUpdate?(object: T, old: T): void;
   /** The metadata that a write to `status` can neither change nor own. */
   readonly statusIgnores?: readonly ClientMetadata[];
-  /** For each subresource, takes from `old` what it may not change. `status` only has to add to the common rule. */
+  /**
+   * For each subresource, a function that restores from `old` the fields that it may not change. For `status`, it runs in addition to the
+   * common rule.
+   */
   readonly subresources?: Readonly<Record<string, Method<[object: T, old: T], void>>>;
 
   /** Default: names are DNS subdomains. */
@@ -59,9 +62,9 @@ export interface KindRules<T extends KubeObject = KubeObject> {
     subresource: string | undefined,
     options: ValidationOptions,
   ): Iterable<FieldError>;
-  /** Takes the place of `validate` for what is written through `status` or `approval`. */
+  /** Replaces `validate` for writes to the `status` and `approval` subresources. */
   validateStatus?(object: T, old: T, subresource: string, options: ValidationOptions): Iterable<FieldError>;
-  /** Problems that are accepted. */
+  /** Returns warnings about problems that do not make the object invalid. */
   warnings?(object: T, old: T | undefined): Iterable<string>;
 
   readonly deletion?: DeletionRules<T>;
@@ -75,20 +78,20 @@ export interface KindRules<T extends KubeObject = KubeObject> {
 export const CLIENT_METADATA = ['labels', 'annotations', 'finalizers', 'ownerReferences'] as const;
 type ClientMetadata = (typeof CLIENT_METADATA)[number];
 
-/** A function with the type of a method. Only so can the rules of one kind stand where those of any kind are expected. */
+/** A function type that is bivariant like a method, so that the rules of a specific kind are assignable to `KindRules`. */
 type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): Result }['call'];
 
 /** Fields that a feature gate allows or forbids. Without any, Kubernetes' defaults apply. */
 export interface ValidationOptions {
   /** Autoscalers may have `minReplicas: 0`. */
   readonly allowsScaleToZero?: boolean;
-  /** Names of Services begin with a letter. */
+  /** Service names must begin with a letter. */
   readonly strictServiceNames?: boolean;
-  /** Compiles an expression that selects devices, and returns what is wrong with it. */
+  /** Compiles a CEL device selector, and returns its error if it has one. */
   readonly deviceSelectorProblem?: (
     expression: string,
   ) => { readonly invalid: string } | { readonly forbidden: string } | undefined;
-  /** The server's time, for certificates that must be new. */
+  /** The server's current time, used to check that a certificate was issued recently. */
   readonly nowMs?: number;
   /** Receives the errors that are tolerated because the update does not change the invalid value. */
   readonly warn?: (text: string) => void;
@@ -110,19 +113,22 @@ export interface DeletionOptions {
 }
 
 export interface DeletionRules<T extends KubeObject = KubeObject> {
-  /** Returns the reason if the cluster cannot do without the object of this name. */
+  /** Returns the reason if the object with this name must not be deleted. */
   refusal?(name: string): string | undefined;
-  /** `orphaned`: by default, as before garbage collection existed. `none`: there are never any, so no finalizer is added for them. */
+  /** `orphaned`: dependents are orphaned by default. `none`: the kind never has dependents, so it gets no garbage collection finalizer. */
   readonly dependents?: 'orphaned' | 'none';
-  /** For a client that names no propagation policy. */
+  /** The warning for a DELETE that specifies no propagation policy. */
   readonly warningWithoutPolicy?: string;
-  /** The seconds that the object gets to end. Without this rule it gets none. */
+  /** The object's termination grace period in seconds. Without this rule, there is no grace period. */
   gracePeriod?(object: T, askedSeconds: number | undefined): number;
-  /** For kinds whose content is deleted first. Their first DELETE only stores the result, and later ones follow the common rules. */
+  /**
+   * Marks the object as terminating, for kinds whose contents must be deleted first. The first DELETE only stores the marked object. Later
+   * ones follow the common rules.
+   */
   mark?(object: T, deletionTimestamp: string, options: DeletionOptions): KubeObject;
-  /** Whether something other than `metadata.finalizers` keeps the object. */
+  /** Whether something other than `metadata.finalizers` blocks the object's removal. */
   isHeld?(object: T): boolean;
-  /** Whether a DELETE that removes the object answers with it, and not with a Status. */
+  /** Whether a DELETE that removes the object returns the object instead of a Status. */
   readonly answersWithObject?: boolean;
 }
 
@@ -130,11 +136,11 @@ export interface DeletionRules<T extends KubeObject = KubeObject> {
 export interface ScaleRules<T extends KubeObject = KubeObject> {
   read(object: T): { readonly wanted: number; readonly found: number; readonly selector: string };
   write(object: T, replicas: number): void;
-  /** If set, a read of a missing object reports `<resource>/scale` of this group as missing. Upstream's kinds differ in this. */
+  /** If set, the NotFound error for a missing object names `<resource>/scale` in this group. Upstream does this for some kinds only. */
   readonly missingInGroup?: string | undefined;
 }
 
-/** Selectable fields by their names in selectors, besides `metadata.name` and `metadata.namespace`. */
+/** The fields that field selectors can use, in addition to `metadata.name` and `metadata.namespace`. */
 export type FieldRules<T extends KubeObject = KubeObject> = Readonly<
   Record<string, Method<[object: T], string | number | boolean | undefined>>
 >;
@@ -146,7 +152,7 @@ export interface RelatedObjects {
   pod(name: string): DeepReadonly<Pod> | undefined;
 }
 
-/** How objects count for a ResourceQuota, besides as `count/<resource>`. */
+/** How objects count against a ResourceQuota, in addition to `count/<resource>`. */
 export interface QuotaRules<T extends KubeObject = KubeObject> {
   /** Default: true. */
   readonly isCounted?: boolean;
@@ -155,14 +161,14 @@ export interface QuotaRules<T extends KubeObject = KubeObject> {
   /** The subresource whose updates can increase the usage; empty for the object itself. */
   readonly growsThrough?: string;
   usage?(object: DeepReadonly<T>, nowMs: number, related?: RelatedObjects): Record<string, string>;
-  /** Whether `usage` may have this name. */
+  /** Whether `usage` can return an amount for this quota resource name. */
   concerns?(name: string): boolean;
   isInScope?(object: DeepReadonly<T>, scope: DeepReadonly<ScopedResourceSelectorRequirement>): boolean;
-  /** Says what the object lacks to be counted by these names. */
+  /** Returns an error message if the object omits amounts that a quota on these resource names requires. */
   demand?(object: DeepReadonly<T>, names: readonly string[]): string | undefined;
 }
 
-/** A resource that may bring its rules with it. If it does not, they are those of the built-in kind of its name. */
+/** A resource with optional rules of its own. Without them, the rules of the built-in kind with the same name apply. */
 export interface WithRules {
   readonly rules?: KindRules | undefined;
 }

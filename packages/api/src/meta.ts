@@ -10,7 +10,7 @@ export interface KubeObject {
 /** The metadata of a template or of an object that does not exist yet, in which every field is optional. */
 export type NewMeta = { [K in keyof ObjectMeta]?: ObjectMeta[K] | undefined };
 
-/** The argument of a creation. The server fills in the metadata, and ignores the status of kinds with a status subresource. */
+/** The input for creating an object. The server fills in the metadata, and ignores the status of kinds with a status subresource. */
 export type NewObject<T> = Omit<T, 'metadata' | 'status'> & { metadata: NewMeta } & (T extends {
     status?: infer S;
   }
@@ -37,7 +37,7 @@ export interface ResourceType<T extends KubeObject = KubeObject> {
   readonly resource: string;
   readonly kind: string;
   readonly namespaced: boolean;
-  /** Never set; only contains the type `T`. */
+  /** Never set. It only carries the type `T`. */
   readonly _type?: T;
 }
 

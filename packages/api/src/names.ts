@@ -45,14 +45,14 @@ const DNS1035_SENTENCE =
   "a DNS-1035 label must consist of lower case alphanumeric characters or '-', " +
   'start with an alphabetic character, and end with an alphanumeric character';
 
-/** Checks the length and the form of a text. `wrongForm` is only called for a text that needs it. */
+/** Checks the length and format of a name. `wrongForm` builds the message, and is only called if the format is wrong. */
 function formatErrors(text: string, lengthMax: number, form: RegExp, wrongForm: () => string): string[] {
   const found = text.length > lengthMax ? [tooLong(lengthMax)] : [];
   return form.test(text) ? found : [...found, wrongForm()];
 }
 
 export function dns1123LabelErrors(text: string): string[] {
-  // A valid subdomain that is not a label only contains a dot too many, which is clearer than the general message.
+  // If the text is a valid subdomain, its only problem is a dot, so report that instead of the general message.
   return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL, () =>
     RE_SUBDOMAIN.test(text)
       ? 'must not contain dots'

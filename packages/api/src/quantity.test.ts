@@ -18,7 +18,7 @@ import {
 
 fc.configureGlobal({ seed: 1 });
 
-test('canonical text follows the suffix family it was written in', () => {
+test("the canonical form keeps the input's suffix format", () => {
   const cases: [given: string | number, want: string][] = [
     ['0', '0'],
     ['0Gi', '0'],
@@ -53,7 +53,7 @@ test('canonical text follows the suffix family it was written in', () => {
   for (const [given, want] of cases) assert.equal(canonicalQuantity(given), want, `${given}`);
 });
 
-test('what is no quantity is refused', () => {
+test('invalid quantities are rejected', () => {
   for (const text of [
     '',
     ' ',
@@ -73,7 +73,7 @@ test('what is no quantity is refused', () => {
   }
 });
 
-test('amounts in the units components count in', () => {
+test('quantities convert to and from millicores and bytes', () => {
   assert.equal(cpuMillis('250m'), 250);
   assert.equal(cpuMillis('1'), 1000);
   assert.equal(cpuMillis('1n'), 1);
@@ -83,7 +83,7 @@ test('amounts in the units components count in', () => {
   assert.equal(quantityOfBytes(1_073_741_824), '1Gi');
 });
 
-test('sums keep the format of the first that is not zero', () => {
+test('a sum uses the format of its first non-zero operand', () => {
   assert.equal(addQuantities('0', '1Gi'), '1Gi');
   assert.equal(addQuantities('512Mi', '0.5Gi'), '1Gi');
   assert.equal(addQuantities('250m', '750m'), '1');
@@ -103,7 +103,7 @@ const text = fc
       `${sign}${whole}${fraction === undefined ? '' : `.${fraction}`}${unit}`,
   );
 
-test('QTY-1 canonical text parses back to the same amount and is its own canonical text', () => {
+test('QTY-1 the canonical form parses to the same amount and is stable', () => {
   fc.assert(
     fc.property(text, (given) => {
       const canonical = canonicalQuantity(given);
@@ -114,7 +114,7 @@ test('QTY-1 canonical text parses back to the same amount and is its own canonic
   );
 });
 
-test('QTY-2 arithmetic is exact: adding and taking away again gives the same amount', () => {
+test('QTY-2 arithmetic is exact: adding and then subtracting gives the original amount', () => {
   fc.assert(
     fc.property(text, text, (a, b) => {
       assert.equal(compareQuantities(subtractQuantities(addQuantities(a, b), b), a), 0);
@@ -137,7 +137,7 @@ test('any amount prints in every format without loss', () => {
   );
 });
 
-test('quantities of the metrics API and sizes of nodes become numbers', () => {
+test('quantityValue converts quantities to numbers, and invalid text to undefined', () => {
   assert.deepEqual(['250m', '64Mi', '2', '1Pi', 'x', ''].map(quantityValue), [
     0.25,
     67_108_864,

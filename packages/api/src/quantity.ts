@@ -36,7 +36,7 @@ const DECIMAL_EXPONENTS: Readonly<Record<string, number>> = {
 const DECIMAL_SUFFIXES = new Map(Object.entries(DECIMAL_EXPONENTS).map(([suffix, exp]) => [exp, suffix]));
 const BINARY_SUFFIXES = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 
-/** Nearly all objects use the same few amounts, and each request needs them several times. */
+/** A cache, because nearly all objects use the same few amounts and each request parses them several times. */
 const known = new Map<string | number, ParsedQuantity>();
 const KNOWN_MAX = 1000;
 
@@ -186,7 +186,7 @@ export function bytesOf(value: string | number): number {
   return Number(divideUp(parseQuantity(value).nanos, NANOS));
 }
 
-/** The amount as a floating-point number, for sizes and curves (`250m` → 0.25); undefined if the text is no quantity. */
+/** The amount as a floating-point number, for sizes and curves (`250m` → 0.25); undefined if the text is not a quantity. */
 export function quantityValue(text: string): number | undefined {
   if (!isQuantity(text)) return undefined;
   const { nanos } = parseQuantity(text);

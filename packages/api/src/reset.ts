@@ -1,2 +1,2 @@
-/** `kubelab reset` gives a pod that it deletes this annotation, with the pod's uid. The kubelet then kills its containers at once. */
+/** `kubelab reset` sets this annotation to the pod's uid before deleting a pod. The kubelet then kills its containers immediately. */
 export const ENDED_BY_RESET = 'kubelab.dev/ended-by-reset';

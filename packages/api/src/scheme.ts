@@ -1,6 +1,6 @@
 /**
- * The scheme: all served resources with their names, read from `generated/resources.json`, which was generated from the published
- * description.
+ * The scheme: all served resources and their names. They come from `generated/resources.json`, which is generated from upstream's OpenAPI
+ * document.
  */
 import { deprecationOf } from './deprecated-versions.ts';
 import rows from './generated/resources.json' with { type: 'json' };
@@ -20,7 +20,7 @@ export interface ServedResource extends ResourceType {
   readonly subresources: readonly ServedSubresource[];
   /** `/registry/pods`. Keys are `<prefix>/<namespace>/<name>`, or `<prefix>/<name>` for cluster-scoped objects. */
   readonly storagePrefix: string;
-  /** False for resources that are only answered and never stored: reviews, bindings. */
+  /** False for virtual resources such as reviews and bindings, which are never stored. */
   readonly isStored: boolean;
   readonly hasStatus: boolean;
   readonly hasScale: boolean;
@@ -36,11 +36,11 @@ export interface VersionConversion {
   /** Converts stored objects to this version. */
   fromStored(objects: readonly KubeObject[]): readonly KubeObject[] | Promise<readonly KubeObject[]>;
   toStored(object: KubeObject): KubeObject | Promise<KubeObject>;
-  /** Objects that were written before this revision follow an older schema, whatever version they name. */
+  /** Objects written before this revision follow an older schema, regardless of their apiVersion. */
   readonly sinceRevision: number;
-  /** The version that is written today. */
+  /** The current storage version. */
   readonly storedApiVersion?: string | undefined;
-  /** Whether a webhook converts. Its answers are not kept, so that readers learn that it fails, or answers otherwise now. */
+  /** Whether a webhook does the conversion. Its results are not cached, so that readers notice when it fails or changes. */
   readonly asksWebhook?: boolean | undefined;
 }
 

@@ -1,8 +1,8 @@
-/** What components tell an API server about the causes of their work, and what the server keeps of it (docs/trace.md). */
+/** The trace data that components send to an API server to explain their writes, and what the server records (docs/trace.md). */
 
 /** Its value is a `TraceNote` as JSON. */
 export const TRACE_HEADER = 'kubelab-trace';
-/** GET reads the steps that a server keeps. POST takes a list of notes about work that ends in no write. */
+/** GET returns the steps that the server has recorded. POST accepts a list of notes about work that did not result in a write. */
 export const TRACES_PATH = '/debug/traces';
 
 export const TRACE_LIMITS = {
@@ -13,7 +13,7 @@ export const TRACE_LIMITS = {
   notes: 100,
 } as const;
 
-/** A write that a component has seen through its watch. All times are of the wall clock. */
+/** A write that a component has seen through its watch. All times are wall-clock times. */
 export interface Cause {
   readonly revision: number;
   readonly seenMs?: number | undefined;
@@ -31,7 +31,7 @@ export interface Work {
 }
 
 export interface TraceNote {
-  /** The controller or component, in its own words. */
+  /** The name that the controller or component gives itself. */
   readonly by: string;
   readonly causes: readonly Cause[];
   readonly work?: readonly Work[] | undefined;
@@ -40,9 +40,9 @@ export interface TraceNote {
   readonly service?: { readonly namespace: string; readonly name: string } | undefined;
 }
 
-/** One entry of a server's ring: a write, a write that was refused, a posted note, or a custom resource that a watch has sent. */
+/** One entry of a server's ring buffer: a write, a rejected write, a posted note, or a custom resource that was sent to a watch. */
 export interface TraceStep {
-  /** `create`, `update` or `delete` is what happened in the store. Others are `report`, `watch`, or the verb of a refused request. */
+  /** `create`, `update` or `delete` for a write to etcd. Otherwise `report`, `watch`, or the verb of a rejected request. */
   readonly verb: string;
   readonly group: string;
   readonly resource: string;
@@ -50,10 +50,10 @@ export interface TraceStep {
   readonly subresource?: string | undefined;
   readonly namespace?: string | undefined;
   readonly name: string;
-  /** The user as the server has authenticated it, and the first word of its `User-Agent`. */
+  /** The authenticated user, and the first word of the `User-Agent`. */
   readonly user: string;
   readonly agent?: string | undefined;
-  /** When the request arrived, how long it took until the store was asked, and how long the store took. */
+  /** When the request arrived, how long it took to reach etcd, and how long etcd took. */
   readonly atMs: number;
   readonly admitMs?: number | undefined;
   readonly storeMs?: number | undefined;
@@ -78,7 +78,7 @@ export interface TraceStep {
   readonly note?: TraceNote | undefined;
 }
 
-/** The answer to `GET /debug/traces?since=<cursor>`. */
+/** The response to `GET /debug/traces?since=<cursor>`. */
 export interface TraceRingPart {
   readonly steps: readonly TraceStep[];
   readonly cursor: string;

@@ -25,7 +25,7 @@ function client(server: string) {
 const versions = await kubectlVersions(['1.27', '1.28', '1.29', '1.30', '1.31', '1.32', '1.33']);
 for (const version of versions) {
   const declare = versions.slice(-2).includes(version) ? test : longTest;
-  declare(`kubectl ${version} does an object's whole life`, async () => {
+  declare(`kubectl ${version} can manage an object from creation to deletion`, async () => {
     const ns = `v${version.replace('.', '-')}`;
     const run = async (...args: string[]): Promise<string> => {
       const { code, stdout, stderr } = await lab.kubectl(args, { version });
@@ -90,7 +90,7 @@ for (const version of versions) {
   });
 }
 
-test('kubectl apply removes what a manifest no longer has: by label, and by an apply set', async () => {
+test('kubectl apply prunes objects that were removed from the manifest, by label and by ApplySet', async () => {
   const version = versions.at(-1);
   const ns = 'pruned';
   assert.equal((await lab.kubectl(['create', 'namespace', ns])).code, 0);
@@ -170,7 +170,7 @@ async function incrementConcurrently(increments: number): Promise<void> {
   for (const one of clients) one.close();
 }
 
-test('E1 what one listener has written the other reads at once', async () => {
+test('E1 a write through one listener is immediately visible through the other', async () => {
   const [rest, grpc] = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];
   for (let i = 0; i < 50; i++) {
     const ref = { name: `seen-${i}`, namespace: 'default' };
@@ -183,7 +183,7 @@ test('E1 what one listener has written the other reads at once', async () => {
   grpc.close();
 });
 
-test('a call by gRPC needs no body', async (t) => {
+test('a gRPC call does not need a body', async (t) => {
   const grpc = client(`grpcs://127.0.0.1:${lab.grpcPort}`);
   t.after(() => grpc.close());
   const where = { namespace: 'default', labelSelector: 'bodiless' };
@@ -219,7 +219,7 @@ function codeOf(
   });
 }
 
-test('S1 certificates: right 200, foreign 401, none 403; a serving certificate is no client', async () => {
+test('S1 a valid certificate gets 200, one from another CA 401, none 403; a serving certificate is rejected', async () => {
   assert.equal(await codeOf(lab.admin), 200);
   assert.equal(await codeOf({}), 403);
   assert.equal(await codeOf({}, '/version'), 200);
@@ -239,7 +239,7 @@ test('S1 certificates: right 200, foreign 401, none 403; a serving certificate i
   assert.equal(await codeOf({ token: 'garbage' }), 401);
 });
 
-test('S7 nothing below TLS 1.2, and nothing in plain text', async () => {
+test('S7 TLS versions below 1.2 and plain-text connections are rejected', async () => {
   assert.match(
     String(
       await codeOf(lab.admin, '/version', {
@@ -253,7 +253,7 @@ test('S7 nothing below TLS 1.2, and nothing in plain text', async () => {
   await assert.rejects(fetch(`http://127.0.0.1:${lab.port}/version`));
 });
 
-test('S1 the gRPC listener refuses a foreign certificate', async () => {
+test('S1 the gRPC listener rejects a certificate from another CA', async () => {
   const foreign = await foreignCertificate('kubernetes-admin', ['system:masters']);
   const bad = createClient(
     { servers: [`grpcs://127.0.0.1:${lab.grpcPort}`], ca: lab.ca, ...foreign, userAgent: 'e2e' },
@@ -268,7 +268,7 @@ test('S1 the gRPC listener refuses a foreign certificate', async () => {
   bad.close();
 });
 
-test('HTTP/2 and HTTP/1.1 answer on the same port', async () => {
+test('HTTP/2 and HTTP/1.1 are served on the same port', async () => {
   const session = connectHttp2(lab.url, { ca: lab.ca, ...lab.admin });
   const stream = session.request({ ':path': '/api/v1/namespaces/default' });
   const code = await new Promise((resolve) =>
@@ -279,7 +279,7 @@ test('HTTP/2 and HTTP/1.1 answer on the same port', async () => {
   assert.equal(code, 200);
 });
 
-test('A3 a body above the limit is 413, and the server lives on', async () => {
+test('A3 an oversized body gets 413, and the server keeps running', async () => {
   const code = await new Promise((resolve) => {
     const request = httpsRequest(
       `${lab.url}/api/v1/namespaces/default/configmaps`,
@@ -307,7 +307,7 @@ test('A3 a body above the limit is 413, and the server lives on', async () => {
   assert.equal(await codeOf(lab.admin), 200);
 });
 
-test('a server that is asked to end says so, ends its watches and gives its place away', async () => {
+test('a server shuts down promptly and ends its open watches', async () => {
   const last = await startLab();
   const watching = last.kubectl(['get', 'configmaps', '-w', '--no-headers']);
   await eventually('a watch is open', async () =>

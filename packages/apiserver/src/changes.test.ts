@@ -1,4 +1,4 @@
-/** What an update, a patch or a deletion may say about the object's identity, and what the answers contain. */
+/** Tests how updates, patches and deletions treat an object's identity fields, and what their responses contain. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Harness, pod } from './testing/harness.ts';
@@ -43,31 +43,31 @@ const REFUSED: [string, unknown, number, RegExp][] = [
     /metadata\.deletionGracePeriodSeconds/,
   ],
   ['an old version', { metadata: { resourceVersion: '1' } }, 409, /the object has been modified/],
-  // Controllers name both, and only try again after a conflict.
+  // Controllers send both, and only retry after a Conflict.
   ['an old version and uid', { metadata: { resourceVersion: '1', uid: 'b' } }, 409, /has been modified/],
 ];
 for (const [what, body, code, message] of REFUSED) {
-  test(`a patch with ${what} is refused with ${code}`, async () => {
+  test(`a patch with ${what} is rejected with ${code}`, async () => {
     const { json } = await merge(`${CM}/a`, body);
     assert.equal(json.code, code);
     assert.match(json.message, message);
   });
 }
 
-test('version 0 stands for any version', async () => {
+test('resourceVersion 0 makes an update unconditional', async () => {
   const patched = await merge(`${CM}/a`, { metadata: { resourceVersion: '0' }, data: { k: 'w' } });
   assert.equal(patched.code, 200);
   const body = { metadata: { name: 'a', resourceVersion: '0' }, data: { k: 'x' } };
   assert.equal((await api.ask(`PUT ${CM}/a`, { body })).code, 200);
 });
 
-test('a patch that is null changes nothing', async () => {
+test('a null patch changes nothing', async () => {
   const { metadata } = (await api.ask(`GET ${CM}/a`)).json;
   const patched = await api.ask(`PATCH ${CM}/a`, { body: null, type: JSON_PATCH });
   assert.deepEqual([patched.code, patched.json.metadata.resourceVersion], [200, metadata.resourceVersion]);
 });
 
-test('a PUT or an apply of a missing object may not name a uid', async () => {
+test('a PUT or apply that creates an object must not specify a uid', async () => {
   const lease = { metadata: { name: 'gone', uid: 'x' }, spec: {} };
   const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
   assert.equal((await api.ask(`PUT ${leases}/gone`, { body: lease })).code, 409);
@@ -76,7 +76,7 @@ test('a PUT or an apply of a missing object may not name a uid', async () => {
   assert.deepEqual([json.code, json.reason], [409, 'Conflict']);
 });
 
-test('the answer to the removal of the last finalizer no longer has it', async () => {
+test('the response to removing the last finalizer does not contain that finalizer', async () => {
   await api.make(CM, { metadata: { name: 'held', finalizers: ['example.com/x'] } });
   const marked = await api.ask(`DELETE ${CM}/held`);
   const freed = await merge(`${CM}/held`, { metadata: { finalizers: null } });
@@ -85,27 +85,27 @@ test('the answer to the removal of the last finalizer no longer has it', async (
   assert.equal((await api.ask(`GET ${CM}/held`)).code, 404);
 });
 
-test('the answer to the deletion of a pod that runs nowhere has the marks of a deletion', async () => {
+test('the response to deleting an unscheduled pod has the deletion fields', async () => {
   await api.make(PODS, pod('idle'));
   const { metadata } = (await api.ask(`DELETE ${PODS}/idle`)).json;
   assert.ok(metadata.deletionTimestamp);
   assert.equal(metadata.deletionGracePeriodSeconds, 0);
 });
 
-test('a deletion of nothing checks its options too', async () => {
+test('delete options are validated even if nothing is deleted', async () => {
   const { json } = await api.ask(`DELETE ${CM}?labelSelector=none&propagationPolicy=Sometimes`);
   assert.equal(json.details.kind, 'DeleteOptions');
   assert.match(json.message, /Unsupported value: "Sometimes": supported values: "Foreground"/);
 });
 
-test('objects of all namespaces are neither created nor deleted together', async () => {
+test('create and deletecollection are not allowed across all namespaces', async () => {
   assert.equal((await api.ask('DELETE /api/v1/configmaps')).code, 405);
   const body = { metadata: { name: 'x', namespace: 'default' } };
   assert.equal((await api.ask('POST /api/v1/configmaps', { body })).code, 405);
   assert.equal((await api.ask(`GET ${CM}/a`)).code, 200);
 });
 
-test('a scale belongs to the object in the path', async () => {
+test("a Scale's metadata must match the object in the path", async () => {
   const spec = {
     selector: { matchLabels: { a: 'b' } },
     template: { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } },
@@ -122,13 +122,13 @@ test('a scale belongs to the object in the path', async () => {
   assert.equal(missing.json.message, 'deployments.apps "missing" not found');
 });
 
-test('a quantity that is null is stored as 0', async () => {
+test('a null quantity is stored as 0', async () => {
   const path = '/api/v1/namespaces/default/resourcequotas';
   const made = await api.make(path, { metadata: { name: 'q' }, spec: { hard: { pods: null } } });
   assert.deepEqual(made['spec'], { hard: { pods: '0' } });
 });
 
-test('a selector with an unknown field learns which fields there are', async () => {
+test('the error for an unknown selector field lists the supported fields', async () => {
   const { json } = await api.ask(`GET ${CM}?fieldSelector=data%3Dx`);
   assert.match(
     json.message,

@@ -2,7 +2,7 @@ import type { Clock, Logger, Random } from '@kubelab/component-base';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { ReleasedSettings } from './released-config.ts';
 
-/** What every part of a server gets. `F` are the parsed flags that the part reads. */
+/** The context that is passed to every part of a server. `F` is the type of the parsed flags that the part reads. */
 export interface Context<F> {
   readonly flags: F;
   readonly features: FeatureGates;

@@ -11,7 +11,7 @@ before(async () => {
 });
 after(() => api.stop());
 
-test('a plain object goes at once, and the answer is a Status', async () => {
+test('a plain object is removed immediately, and the response is a Status', async () => {
   const made = await api.make(CM, { metadata: { name: 'a' } });
   const gone = await api.ask(`DELETE ${CM}/a`);
   assert.equal(gone.code, 200);
@@ -22,7 +22,7 @@ test('a plain object goes at once, and the answer is a Status', async () => {
   assert.equal((await api.ask(`GET ${CM}/a`)).code, 404);
 });
 
-test('DEL-2 an object with finalizers waits for the last of them', async () => {
+test('DEL-2 an object is not removed until its last finalizer is gone', async () => {
   await api.make(CM, { metadata: { name: 'b', finalizers: ['example.com/x'] } });
   const marked = await api.ask(`DELETE ${CM}/b`);
   assert.ok(marked.json.metadata.deletionTimestamp);
@@ -39,7 +39,7 @@ test('DEL-2 an object with finalizers waits for the last of them', async () => {
   assert.equal((await api.ask(`GET ${CM}/b`)).code, 404);
 });
 
-test('a pod on a node is marked with its grace period, and removed by a second delete with none', async () => {
+test('a scheduled pod is marked with its grace period, and removed by a second delete with a grace period of zero', async () => {
   const path = '/api/v1/namespaces/default/pods';
   const made = await api.make(path, pod('p', { nodeName: 'node-1' }));
   const marked = await api.ask(`DELETE ${path}/p`, {
@@ -57,14 +57,14 @@ test('a pod on a node is marked with its grace period, and removed by a second d
   assert.equal((await api.ask(`GET ${path}/p`)).code, 404);
 });
 
-test('a pod on no node goes at once', async () => {
+test('an unscheduled pod is removed immediately', async () => {
   const path = '/api/v1/namespaces/default/pods';
   await api.make(path, pod('q'));
   await api.ask(`DELETE ${path}/q`);
   assert.equal((await api.ask(`GET ${path}/q`)).code, 404);
 });
 
-test('propagationPolicy adds the finalizer that the garbage collector acts on; two policies are refused', async () => {
+test("propagationPolicy adds the garbage collector's finalizer, and conflicting options are rejected", async () => {
   await api.make(CM, { metadata: { name: 'c' } });
   const marked = await api.ask(`DELETE ${CM}/c?propagationPolicy=Foreground`);
   assert.deepEqual(marked.json.metadata.finalizers, ['foregroundDeletion']);
@@ -80,22 +80,22 @@ test('dryRun in the body deletes nothing', async () => {
   assert.equal((await api.ask(`GET ${CM}/d`)).code, 200);
 });
 
-test('a namespace is Terminating until it is finalized; nothing new is made in it meanwhile', async () => {
-  await api.make('/api/v1/namespaces', { metadata: { name: 'dying' } });
-  const marked = await api.ask('DELETE /api/v1/namespaces/dying');
+test('a namespace is Terminating until it is finalized, and rejects new objects meanwhile', async () => {
+  await api.make('/api/v1/namespaces', { metadata: { name: 'terminating' } });
+  const marked = await api.ask('DELETE /api/v1/namespaces/terminating');
   assert.equal(marked.json.status.phase, 'Terminating');
-  const refused = await api.ask('POST /api/v1/namespaces/dying/configmaps', {
+  const refused = await api.ask('POST /api/v1/namespaces/terminating/configmaps', {
     body: { metadata: { name: 'x' } },
   });
   assert.equal(refused.code, 403);
   assert.equal(refused.json.details.causes[0].reason, 'NamespaceTerminating');
   const final = { ...marked.json, spec: { finalizers: [] } };
-  assert.equal((await api.ask('PUT /api/v1/namespaces/dying/finalize', { body: final })).code, 200);
-  assert.equal((await api.ask('GET /api/v1/namespaces/dying')).code, 404);
+  assert.equal((await api.ask('PUT /api/v1/namespaces/terminating/finalize', { body: final })).code, 200);
+  assert.equal((await api.ask('GET /api/v1/namespaces/terminating')).code, 404);
   assert.equal((await api.ask('DELETE /api/v1/namespaces/kube-system')).code, 403);
 });
 
-test('deletecollection deletes what the selectors choose', async () => {
+test('deletecollection deletes the objects that match the selectors', async () => {
   for (const [name, color] of [
     ['r1', 'red'],
     ['r2', 'red'],
@@ -108,7 +108,7 @@ test('deletecollection deletes what the selectors choose', async () => {
   assert.equal((await api.ask(`GET ${CM}/r1`)).code, 404);
 });
 
-test('eviction spends the disruption budget, then answers 429', async () => {
+test('evictions use up the disruption budget, and then get 429', async () => {
   const pods = '/api/v1/namespaces/default/pods';
   const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
   const labels = { app: 'guarded' };

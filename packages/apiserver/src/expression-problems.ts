@@ -1,7 +1,7 @@
 import { type FieldError, invalid } from '@kubelab/api';
 import { CompileError, type Environment, type Program } from '@kubelab/cel';
 
-/** What is wrong with an expression in a configuration file. */
+/** Yields the errors of a CEL expression in a configuration file. */
 export function* expressionProblems(
   source: string,
   at: string,

@@ -9,7 +9,7 @@ import { Harness } from './testing/harness.ts';
 const config = (kind: string, more: object) =>
   JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind, ...more });
 
-test('changed files of authentication and authorization take effect, and invalid ones do not', async (t) => {
+test('authentication and authorization files are reloaded, unless they are invalid', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-security-'));
   t.after(() => rm(folder, { recursive: true }));
   const [authentication, authorization] = [join(folder, 'authn.yaml'), join(folder, 'authz.yaml')];

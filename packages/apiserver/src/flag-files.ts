@@ -1,4 +1,4 @@
-/** Reads the files that flags name, and follows their changes. */
+/** Reads the files that flags refer to, and watches them for changes. */
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
@@ -15,7 +15,7 @@ export function readText(path: string): string {
   return decodeText(readFileSync(path), path);
 }
 
-/** Puts the name of the flag before the message of an error of `read`. */
+/** Prefixes any error that `read` throws with the name of the flag. */
 export function ofFlag<T>(flag: string, read: () => T): T {
   try {
     return read();
@@ -26,18 +26,15 @@ export function ofFlag<T>(flag: string, read: () => T): T {
 
 export interface FollowedFile {
   readonly path: string;
-  /** What the file holds, for the log. */
+  /** A description of the file's contents, for the log. */
   readonly what: string;
-  /** The content that is in use; by default what the file holds now. */
+  /** The content that is currently in use. Defaults to the file's content. */
   readonly text?: string;
-  /** Puts a new content into use. Throws if it is invalid. */
+  /** Applies new content. Throws if it is invalid. */
   readonly apply: (text: string) => Promise<void> | void;
 }
 
-/**
- * Puts changes of a configuration file into use while the server runs. An invalid file changes nothing, so that a slip locks nobody
- * out.
- */
+/** Reloads a configuration file while the server runs. An invalid file is ignored, so that a typo cannot lock users out. */
 export function followFile(
   { path, what, text, apply }: FollowedFile,
   { clock, log, signal }: Context<unknown>,
@@ -53,7 +50,10 @@ export function followFile(
         await apply(next);
         log.info(`${what} reloaded`, { path });
       } catch (error) {
-        log.error(`the changed ${what} is invalid, the old one stays`, { path, err: errorMessage(error) });
+        log.error(`the changed ${what} is invalid, keeping the previous one`, {
+          path,
+          err: errorMessage(error),
+        });
       }
     }
   };

@@ -244,7 +244,7 @@ const OWN_FLAGS = {
   },
 } as const satisfies FlagSpecs;
 
-/** All flags that have an effect. Each optional part declares its own, so a server without the part refuses them as unknown. */
+/** All flags that have an effect. Each optional part declares its own, so a server without the part rejects them as unknown. */
 export const FLAGS = {
   ...OWN_FLAGS,
   ...Object.fromEntries(PARTS.flatMap(({ flags = {} }) => Object.entries(flags))),

@@ -6,7 +6,7 @@ import { wholeBody } from './core/large-body.ts';
 
 const REQUEST_COUNT = Number(process.env['FUZZ_REQUESTS'] ?? 4000);
 const SEED = Number(process.env['FUZZ_SEED'] ?? 1);
-/** Requests may take this much longer, because other processes use the CPU too. */
+/** A generous limit, because other processes compete for the CPU. */
 const REQUEST_MS_MAX = 1000;
 
 let api: Harness;
@@ -290,7 +290,7 @@ function requestOf(random: Random): { line: string; asked: Asked } {
   return { line: `${pick(random, METHODS)} ${path}${query === '' ? '' : `?${query}`}`, asked };
 }
 
-test(`A3 whatever is sent is answered, soon, and never by 500 (seed ${SEED}, FUZZ_SEED=… FUZZ_REQUESTS=… to repeat)`, async () => {
+test(`A3 random requests get a prompt response, and never a 500 (seed ${SEED}, FUZZ_SEED=… FUZZ_REQUESTS=… to repeat)`, async () => {
   const random = seededRandom(SEED);
   const prototype = JSON.stringify(Object.getOwnPropertyNames(Object.prototype));
   for (let i = 0; i < REQUEST_COUNT; i++) {
@@ -305,7 +305,7 @@ test(`A3 whatever is sent is answered, soon, and never by 500 (seed ${SEED}, FUZ
         0,
         300,
       )} (${asked.type}) → ${response.code} ${response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 500) : ''}`;
-    // Kubernetes refuses a new object that has a version with 500.
+    // Kubernetes rejects a new object that has a resourceVersion with a 500.
     const isExpected =
       [503, 504].includes(response.code) || told.includes('resourceVersion should not be set');
     assert.ok(response.code < 500 || isExpected, told);

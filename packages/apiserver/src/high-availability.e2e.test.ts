@@ -18,7 +18,7 @@ function client(...servers: string[]): KubeClient {
   return createClient({ servers, ca: lab.ca, ...lab.admin, userAgent: 'ha' }, deps);
 }
 
-test('E1 what one server acknowledged the other shows at once', async () => {
+test('E1 a write that one server acknowledged is immediately visible on the other', async () => {
   const [one, two] = lab.servers.map((server) => client(server.grpcUrl));
   for (let i = 0; i < 100; i++) {
     const ref = { name: `fresh-${i}`, namespace: 'default' };
@@ -36,7 +36,7 @@ test('E1 what one server acknowledged the other shows at once', async () => {
   two?.close();
 });
 
-test('both servers stand behind the kubernetes service; one that ends leaves it', async () => {
+test('both servers are endpoints of the kubernetes Service, and a stopped one is removed', async () => {
   const [, second] = lab.servers;
   const one = client(lab.url);
   const subsets = async () =>
@@ -70,7 +70,7 @@ test('A2 an informer misses nothing while servers are killed and the store is re
             wanted.set(ref.name, must(made.data)['i'] ?? '');
             return true;
           } catch (error) {
-            // The object was written, but the answer was lost.
+            // The object was written, but the response was lost.
             if (isStatus(error, 'AlreadyExists')) return wanted.set(ref.name, String(i));
             return false;
           }
@@ -106,7 +106,7 @@ test('A2 an informer misses nothing while servers are killed and the store is re
   writer.close();
 });
 
-test('a server without its store says that it is not ready and answers 5xx, and recovers by itself', async () => {
+test('without etcd a server is not ready and returns 5xx, and it recovers automatically', async () => {
   await lab.store.kill();
   const { stderr } = await lab.kubectl(['get', 'configmaps', '--request-timeout=8s']);
   assert.match(stderr, /Timeout|ServiceUnavailable|timed out|deadline|unable to handle/i);

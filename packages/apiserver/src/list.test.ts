@@ -26,21 +26,21 @@ test('a list at an exact version shows that version, from the cache or from the 
   const old = await api.ask(exact);
   assert.deepEqual(names(old), ['a1', 'a2']);
   assert.equal(versionOf(old), then);
-  // A page for a given version is exactly of that version, even if that was not requested explicitly.
+  // A paginated request for a given version uses exactly that version, even without `resourceVersionMatch`.
   const page = await api.ask(`GET ${CM}?resourceVersion=${then}&limit=1`);
   assert.deepEqual([names(page), versionOf(page)], [['a1'], then]);
   const rest = await api.ask(`GET ${CM}?continue=${page.json.metadata.continue}`);
   assert.deepEqual([names(rest), versionOf(rest)], [['a2'], then]);
 });
 
-test('a continue token takes no resourceVersion beside it', async () => {
+test('a continue token cannot be combined with a resourceVersion', async () => {
   const page = await api.ask(`GET ${CM}?limit=1`);
   const refused = await api.ask(`GET ${CM}?continue=${page.json.metadata.continue}&resourceVersion=5`);
   assert.equal(refused.code, 400);
   assert.equal(refused.json.message, 'specifying resource version is not allowed when using continue');
 });
 
-test('a list whose version is compacted goes on with the token in the refusal', async () => {
+test('a list whose version was compacted can continue with the token in the error', async () => {
   for (const name of ['b1', 'b2', 'b3']) await api.make(CM, { metadata: { name } });
   const page = await api.ask(`GET ${CM}?limit=1&fieldSelector=metadata.name!%3Da2`);
   await api.make(CM, { metadata: { name: 'b4' } });

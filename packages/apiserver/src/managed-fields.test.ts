@@ -42,7 +42,7 @@ const apply = (object: { metadata: { name: string } }, query = 'fieldManager=kub
     type: 'application/apply-patch+yaml',
   });
 
-test('every write is remembered by who made it, and through which endpoint', async () => {
+test('managed fields record the manager and subresource of every write', async () => {
   const created = await api.ask(`POST ${DEPLOYMENTS}`, { body: deployment('a', 1), ...by('kubectl-create') });
   assert.deepEqual(managers(created), ['kubectl-create Update']);
   const owned = fieldsOf(created, 'kubectl-create');
@@ -68,7 +68,7 @@ test('every write is remembered by who made it, and through which endpoint', asy
   assert.deepEqual(fieldsOf(labeled, 'labeler'), { 'f:metadata': { 'f:labels': { '.': {}, 'f:x': {} } } });
 });
 
-test('a write that changes nothing changes no owner, no time and no version', async () => {
+test('a no-op write changes neither the managers, their times, nor the resourceVersion', async () => {
   const made = await api.ask(`POST ${DEPLOYMENTS}`, { body: deployment('same', 1), ...by('one') });
   const put = await api.ask(`PUT ${DEPLOYMENTS}/same`, { body: made.json, ...by('two') });
   assert.deepEqual(put.json, made.json);
@@ -80,7 +80,7 @@ test('a write that changes nothing changes no owner, no time and no version', as
   assert.deepEqual(without.json, made.json, 'clients that know no managed fields do not lose them');
 });
 
-test('client-side apply goes over to server-side apply without a conflict, as kubectl does it', async () => {
+test("kubectl's migration from client-side to server-side apply causes no conflict", async () => {
   const first = deployment('move', 1, { old: 'gone' });
   const annotated = {
     ...first,
@@ -116,7 +116,7 @@ test('client-side apply goes over to server-side apply without a conflict, as ku
   assert.equal(last.json.metadata.labels, undefined, 'a label that left the manifest goes');
 });
 
-test('server-side apply of a Scale owns the replicas through scale', async () => {
+test('applying a Scale takes ownership of the replicas through the scale subresource', async () => {
   await apply(deployment('scaled', 1));
   const scale = {
     apiVersion: 'autoscaling/v1',
@@ -134,7 +134,7 @@ test('server-side apply of a Scale owns the replicas through scale', async () =>
   assert.ok(managers(await api.ask(`GET ${DEPLOYMENTS}/scaled`)).includes('hpa Apply scale'));
 });
 
-test('an empty list forgets who owned what; the next to apply finds before-first-apply', async () => {
+test('an empty list resets the managed fields, and the next apply adds before-first-apply', async () => {
   await apply(deployment('reset', 1));
   const reset = await api.ask(
     `PATCH ${DEPLOYMENTS}/reset`,
@@ -144,7 +144,7 @@ test('an empty list forgets who owned what; the next to apply finds before-first
   assert.match((await apply(deployment('reset', 2))).json.message, /conflict with "before-first-apply"/);
 });
 
-test('lists and watches carry managed fields; kubelab’s own components are spared them', async () => {
+test("lists and watches include managed fields, except for kubelab's own components", async () => {
   const list = await api.ask(`GET ${DEPLOYMENTS}`);
   assert.ok(list.json.items.length > 0);
   for (const item of list.json.items) assert.notEqual(item.metadata.managedFields?.length, 0);

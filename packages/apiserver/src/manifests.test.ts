@@ -1,4 +1,4 @@
-/** Manifests as people find them in tutorials, charts and client libraries. */
+/** Tests manifests like those in tutorials, charts and client libraries. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Harness } from './testing/harness.ts';
@@ -11,7 +11,7 @@ before(async () => {
 });
 after(() => api.stop());
 
-test('containers of a StatefulSet mount its claims', async () => {
+test("a StatefulSet's containers can mount its claim templates", async () => {
   const set = (mounted: string) => ({
     metadata: { name: 'web' },
     spec: {
@@ -39,7 +39,7 @@ test('containers of a StatefulSet mount its claims', async () => {
   await api.make(path, set('www'));
 });
 
-test('a namespace written into a cluster-wide object means nothing, in POST and in PUT', async () => {
+test('the namespace of a cluster-scoped object is ignored in POST and PUT', async () => {
   const path = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
   const role = { metadata: { name: 'reader', namespace: 'default' }, rules: [] };
   const made = await api.make(path, role);
@@ -48,7 +48,7 @@ test('a namespace written into a cluster-wide object means nothing, in POST and 
   assert.deepEqual([put.code, put.json.metadata.namespace], [200, undefined]);
 });
 
-test('a pod takes the values of its matchLabelKeys into the selectors, once', async () => {
+test("the values of a pod's matchLabelKeys are merged into its selectors only once", async () => {
   const term = { labelSelector: { matchLabels: { app: 'web' } }, topologyKey: 'kubernetes.io/hostname' };
   const labels = { app: 'web', hash: 'abc', tier: 'front' };
   const keyed = { ...term, matchLabelKeys: ['hash', 'absent'], mismatchLabelKeys: ['tier'] };
@@ -72,7 +72,7 @@ test('a pod takes the values of its matchLabelKeys into the selectors, once', as
   assert.deepEqual(again.json.spec, made.spec);
 });
 
-test('a Service that wants a family the cluster has not is told which field', async () => {
+test('a Service with an IP family that the cluster lacks gets a field error', async () => {
   const path = '/api/v1/namespaces/default/services';
   const service = (spec: object) => ({
     metadata: { name: 'dual' },
@@ -95,7 +95,7 @@ test('a Service that wants a family the cluster has not is told which field', as
   assert.deepEqual([preferred.spec.ipFamilies, preferred.spec.ipFamilyPolicy], [['IPv4'], 'PreferDualStack']);
 });
 
-test('a new PodDisruptionBudget has its counts', async () => {
+test('a new PodDisruptionBudget has a status with zero counts', async () => {
   const budget = {
     metadata: { name: 'b' },
     spec: { minAvailable: 1, selector: { matchLabels: { a: 'b' } } },

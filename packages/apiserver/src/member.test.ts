@@ -10,7 +10,7 @@ import { apiserver } from './member.ts';
 import { fileWith } from './testing/files.ts';
 import { createPki, freePorts, Member, serverArgs, startStore } from './testing/lab.ts';
 
-test('two API servers in one process have their own flags and metrics, and stop one by one', async (t) => {
+test('two API servers in one process have their own flags and metrics, and stop independently', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-apiserver-'));
   const [etcdPort, peerPort, ...ports] = await freePorts(4);
   const [first, second] = [must(ports[0]), must(ports[1])];
@@ -48,7 +48,7 @@ test('two API servers in one process have their own flags and metrics, and stop 
 
   await members[0]?.stop();
   await assert.rejects(ask(first, 'one', '/readyz'), { code: 'ECONNREFUSED' });
-  // A third one whose port is taken leaves nothing running, and leaves the second among the endpoints.
+  // A third server fails because its port is in use. It must leave nothing running, and must not remove the second one's endpoint.
   await assert.rejects(start(second, 'three'), { code: 'EADDRINUSE' });
   assert.equal((await ask(second, 'two', '/readyz')).body, 'ok');
   assert.match(

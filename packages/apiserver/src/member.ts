@@ -26,7 +26,7 @@ export const apiserver: ComponentOptions<typeof FLAGS> = {
   },
 };
 
-/** Members that run in the server's process, and have its gRPC port on loopback to themselves. */
+/** Components that run inside the server's process, with exclusive use of its gRPC port on loopback. */
 export interface Guests {
   readonly tls: TlsFiles;
   /** The server is not ready until this has resolved. */

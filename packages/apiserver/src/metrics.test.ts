@@ -16,7 +16,7 @@ const info = (resource: string, subresource = ''): RequestInfo => ({
   rest: [],
 });
 
-test('names that nobody serves get no series of their own, so that metrics stay short', () => {
+test('requests for unknown resources create no new metric series', () => {
   const metrics = new RequestMetrics(
     ({ resource, subresource }) => resource === 'pods' && subresource === '',
   );

@@ -7,8 +7,8 @@ const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const SERIES_MAX = 5000;
 
 /**
- * Counts and measures requests, and writes the metrics in Prometheus' text format. Labels are only derived from served resources, never
- * from raw paths: whoever asks for many names that do not exist would otherwise make every scrape long.
+ * Counts and times requests, and writes the metrics in Prometheus' text format. Labels only come from served resources, never from raw
+ * paths. Otherwise, requests for nonexistent names would create an unbounded number of series.
  */
 export class RequestMetrics {
   readonly #isServed: (info: RequestInfo) => boolean;

@@ -6,7 +6,7 @@ import { OTHER_FLAGS } from './other-flags.ts';
 
 const parse = (argv: readonly string[]) => parseFlags(OTHER_FLAGS, { argv });
 
-test("flags of Kubernetes' API server are accepted where they change nothing, or refused with the reason", () => {
+test('kube-apiserver flags are accepted if they change nothing, and otherwise rejected with a reason', () => {
   // As kubeadm writes them.
   parse(['--allow-privileged=true', '--kubelet-preferred-address-types=InternalIP,ExternalIP,Hostname']);
   assert.throws(() => parse(['--tracing-config-file=t.yaml']), /not supported: traces are not recorded/);
@@ -14,17 +14,17 @@ test("flags of Kubernetes' API server are accepted where they change nothing, or
     () => parse(['--egress-selector-config-file', 'e.yaml']),
     /not supported: .*reached directly/,
   );
-  assert.throws(() => parse(['--profiling']), /not supported: Node has profilers/);
+  assert.throws(() => parse(['--profiling']), /not supported: use a Node\.js profiler/);
 });
 
-test('no flag that has an effect is among them', () => {
+test('flags that have an effect are not listed as unsupported', () => {
   assert.deepEqual(
     Object.keys(OTHER_FLAGS).filter((name) => name in FLAGS),
     [],
   );
 });
 
-test('a rejected flag gets its own reason, and the value that is accepted', () => {
+test('the error for a rejected flag gives its reason and the accepted value', () => {
   assert.throws(() => parse(['--request-timeout=5m']), /request timeout .*accepted value: 1m0s/);
   assert.throws(() => parse(['--min-request-timeout=5']), /duration of watches/);
   assert.throws(() => parse(['--emulated-version=1.30']), /cannot emulate another version/);

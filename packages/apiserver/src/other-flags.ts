@@ -1,8 +1,8 @@
 import type { FlagSpec, FlagSpecs } from '@kubelab/component-base';
 
 /**
- * Flags of Kubernetes' API server that cannot be set here, so that manifests and scripts made for it are understood: a value that says what
- * this server does anyway is accepted, any other is refused with the reason.
+ * kube-apiserver flags that have no effect here. They are recognized so that existing manifests and scripts work: a value that matches this
+ * server's behaviour is accepted, and any other is rejected with a reason.
  */
 interface Group {
   readonly why: string;
@@ -12,11 +12,11 @@ interface Group {
 
 const GROUPS: readonly Group[] = [
   {
-    why: 'the admission level of a namespace (Pod Security) decides on privileged pods',
+    why: 'privileged pods are controlled by the Pod Security level of their namespace',
     flags: { 'allow-privileged': 'true' },
   },
   {
-    why: 'audit events are written one by one, whole, as JSON of audit.k8s.io/v1',
+    why: 'audit events are written one at a time as audit.k8s.io/v1 JSON, and are not truncated',
     flags: {
       'audit-log-format': 'json',
       'audit-log-mode': 'blocking',
@@ -34,7 +34,7 @@ const GROUPS: readonly Group[] = [
     },
   },
   {
-    why: 'audit events are sent in batches, whole, as audit.k8s.io/v1, and sent again after a failure',
+    why: 'audit events are sent in batches as audit.k8s.io/v1, are not truncated, and are retried after a failure',
     flags: {
       'audit-webhook-mode': 'batch',
       'audit-webhook-version': 'audit.k8s.io/v1',
@@ -124,7 +124,7 @@ const GROUPS: readonly Group[] = [
     },
   },
   {
-    why: 'schedulers and controller managers agree on their leader by leases of their own',
+    why: 'schedulers and controller managers elect their leaders with their own Leases',
     flags: {
       'coordinated-leadership-lease-duration': '15s',
       'coordinated-leadership-renew-deadline': '10s',
@@ -157,7 +157,7 @@ const GROUPS: readonly Group[] = [
     },
   },
   {
-    why: 'connections use TLS 1.2 or 1.3 with the ciphers of Node, and one certificate',
+    why: 'connections use TLS 1.2 or 1.3 with the default Node.js ciphers and one certificate',
     flags: {
       'tls-min-version': 'VersionTLS12',
       'tls-cipher-suites': '',
@@ -179,11 +179,11 @@ const GROUPS: readonly Group[] = [
     flags: { 'cors-allowed-origins': '' },
   },
   {
-    why: 'traces are not recorded: see the metrics, the audit log and the header Audit-Id',
+    why: 'traces are not recorded: see the metrics, the audit log and the Audit-Id header',
     flags: { 'tracing-config-file': '' },
   },
   {
-    why: 'Node has profilers of its own, such as "node --cpu-prof"',
+    why: 'use a Node.js profiler instead, such as "node --cpu-prof"',
     flags: { profiling: 'false', 'contention-profiling': 'false', 'debug-socket-path': '' },
   },
   {

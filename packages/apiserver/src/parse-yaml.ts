@@ -1,6 +1,6 @@
 import { yamlLibrary } from '@kubelab/api/server';
 
-/** Parses a file of configuration. The parser is only loaded by servers that have one. */
+/** Parses a configuration file. The YAML parser is loaded on first use. */
 export function parse(text: string): unknown {
   return yamlLibrary().parse(text);
 }

@@ -30,7 +30,7 @@ import type { Dispatcher } from './registry/dispatch.ts';
 import { errorBody } from './respond/body.ts';
 import { respond } from './respond/outcome.ts';
 import { asProtobuf } from './respond/protobuf.ts';
-import { prettyWhereWanted } from './respond/pretty.ts';
+import { prettyIfWanted } from './respond/pretty.ts';
 import { StoreError } from './store/store.ts';
 import type { TraceRing } from './trace/ring.ts';
 import { isTraced, RequestTracer } from './trace/request-tracer.ts';
@@ -62,7 +62,7 @@ export interface Admitted {
   readonly user: User;
 }
 
-/** Information that is collected while a request is processed, for the audit log, the ring and the response headers. */
+/** Information collected while a request is processed, for the audit log, the trace ring and the response headers. */
 interface Trace {
   readonly auditId: string;
   readonly receivedMs: number;
@@ -96,7 +96,7 @@ export class Pipeline {
       response = await this.#handle(request, info, warnings, trace);
     } catch (error) {
       response = refusalFor(request, errorBody(this.#refusal(error, request), [...warnings]));
-      // Without a user, there is only this one event.
+      // An unauthenticated request only gets this one audit event.
       if (response.code === 401 && trace.record === undefined && info !== undefined)
         this.#recordOf(request, info, UNKNOWN_USER, trace)?.stage('ResponseStarted', response);
     }
@@ -105,9 +105,7 @@ export class Pipeline {
     return this.#withHeaders(request, response, trace);
   }
 
-  /**
-   * Runs the stages up to authorization, and then `connect`, which upgrades the connection or refuses to. Throws ApiError.
-   */
+  /** Runs the stages up to authorization, and then `connect`, which upgrades the connection or rejects it. Throws ApiError. */
   async upgrade(request: ApiRequest, connect: (call: Call) => Promise<void>): Promise<void> {
     await this.#recorded(request, async (trace) => {
       const info = infoOf(request);
@@ -119,7 +117,7 @@ export class Pipeline {
     });
   }
 
-  /** Handles an upgrade for which another API server is responsible; undefined if it is this one. Throws ApiError. */
+  /** Forwards an upgrade to an aggregated API server. Returns undefined if this server handles the path. Throws ApiError. */
   async upgradeElsewhere(request: ApiRequest): Promise<Upgraded | Refusal | undefined> {
     const { aggregator } = this.#deps;
     const info = infoOf(request);
@@ -131,7 +129,7 @@ export class Pipeline {
     });
   }
 
-  /** Completes the audit record of an upgrade: when it is refused, or when the connection ends. */
+  /** Completes the audit record of an upgrade: when it is rejected, or when the connection ends. */
   async #recorded<T>(request: ApiRequest, run: (trace: Trace) => Promise<T>): Promise<T> {
     const { clock } = this.#deps;
     const trace: Trace = {
@@ -205,7 +203,7 @@ export class Pipeline {
     return await respond(outcome, projection, [...warnings]);
   }
 
-  /** The audit log has the user who sent the request, and the one whom it impersonates. */
+  /** The audit log records both the authenticated user and the impersonated one. */
   async #identify(
     request: ApiRequest,
     info: RequestInfo,
@@ -277,7 +275,7 @@ export class Pipeline {
         : errors.timeout(error.message, 1);
     }
     if (error instanceof StoreError) return ofStore(error);
-    // A broken invariant is a bug, and must end the process.
+    // A broken invariant is a bug, and must crash the process.
     if (error instanceof AssertionError) setImmediate(() => throwLater(error));
     this.#deps.log.error('request failed', { err: error, method: request.method, path: request.path });
     return errors.internalError(errorMessage(error));
@@ -290,12 +288,12 @@ export class Pipeline {
       ...trace.headers,
       ...response.headers,
     };
-    return { ...prettyWhereWanted(request, response), headers };
+    return { ...prettyIfWanted(request, response), headers };
   }
 
   #auditId({ headers }: ApiRequest): string {
-    const told = headers['audit-id'];
-    return told !== undefined && /^[\w-]{1,64}$/.test(told) ? told : this.#deps.random.uuid();
+    const given = headers['audit-id'];
+    return given !== undefined && /^[\w-]{1,64}$/.test(given) ? given : this.#deps.random.uuid();
   }
 }
 

@@ -41,7 +41,7 @@ function read(response: ApiResponse): {
   return { type: response.headers['content-type'], object: object as KubeObject & Record<string, unknown> };
 }
 
-test('an object sent as protobuf comes back as protobuf, and as JSON for whoever wants that', async () => {
+test('an object sent as protobuf can be read as protobuf or JSON', async () => {
   const type = { apiVersion: 'v1', kind: 'ConfigMap' };
   const bytes = protobufBody(
     type,
@@ -56,7 +56,7 @@ test('an object sent as protobuf comes back as protobuf, and as JSON for whoever
   assert.deepEqual(created.object, json);
 });
 
-test('lists, their metadata alone, and refusals come as protobuf', async () => {
+test('lists, metadata lists and errors are returned as protobuf', async () => {
   const json = await api.ask('GET /api/v1/namespaces');
   const list = read(await api.raw('GET /api/v1/namespaces', { headers: { accept: TYPE } })).object;
   const items = json.json.items as KubeObject[];
@@ -72,7 +72,7 @@ test('lists, their metadata alone, and refusals come as protobuf', async () => {
   assert.equal(refused.object['reason'], 'NotFound');
 });
 
-test('custom resources have no protobuf form, but their metadata has', async () => {
+test('custom resources do not support protobuf, but their metadata does', async () => {
   const headers = { accept: TYPE };
   const refused = await api.raw(`GET ${DOGS}/rex`, { headers });
   assert.equal(refused.code, 406);
@@ -89,7 +89,7 @@ test('custom resources have no protobuf form, but their metadata has', async () 
   );
 });
 
-test('a review has no table', async () => {
+test('a review cannot be returned as a table', async () => {
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
   const body = { spec: { nonResourceAttributes: { path: '/', verb: 'get' } } };
   const table = 'application/json;as=Table;v=v1;g=meta.k8s.io';
@@ -98,7 +98,7 @@ test('a review has no table', async () => {
   assert.equal(either.json.kind, 'SelfSubjectAccessReview');
 });
 
-test('a watch sends length-delimited events, each around a whole body', async () => {
+test('a watch sends length-delimited events, each containing a complete body', async () => {
   const version = (await api.ask(`GET ${CONFIG_MAPS}`)).json.metadata.resourceVersion;
   const response = await api.raw(`GET ${CONFIG_MAPS}?watch=1&resourceVersion=${version}`, {
     headers: { accept: TYPE },
@@ -118,7 +118,7 @@ test('a watch sends length-delimited events, each around a whole body', async ()
   response.watcher.close('stopped');
 });
 
-test('watches of one form share the frame of an event, and those of other forms have their own', async () => {
+test("watches with the same format share an event's encoded frame, and other formats get their own", async () => {
   const version = (await api.ask(`GET ${CONFIG_MAPS}`)).json.metadata.resourceVersion;
   const forms = [TYPE, TYPE + METADATA, 'application/json', `application/json${METADATA}`];
   const path = `GET ${CONFIG_MAPS}?watch=1&resourceVersion=${version}`;

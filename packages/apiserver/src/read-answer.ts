@@ -3,16 +3,16 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 interface Limits {
   readonly signal: AbortSignal;
   readonly bytesMax: number;
-  /** The message of the error for an answer with more bytes. */
+  /** The error message for a response that exceeds the limit. */
   readonly tooLarge: string;
 }
 
-/** Makes a request to a webhook with `send`, and reads the whole answer. */
+/** Sends a request to a webhook with `send`, and reads the whole response. */
 export function readAnswer(send: () => ClientRequest, limits: Limits): Promise<[IncomingMessage, string]> {
   return new Promise((resolve, reject) => {
     const request = send();
     request.once('error', (error: NodeJS.ErrnoException) => {
-      // The other side has closed a kept connection just as it was used again.
+      // The server closed a keep-alive connection just as it was reused.
       const wasClosed = request.reusedSocket && error.code === 'ECONNRESET' && !limits.signal.aborted;
       if (wasClosed) resolve(readAnswer(send, limits));
       else reject(error);

@@ -1,6 +1,6 @@
 /**
- * The configuration that `new ApiServer(config, deps)` takes: file contents and parsed settings instead of flags. It is translated into
- * flags. Fields that commit 944ecd7 did not have are optional.
+ * The configuration object that `new ApiServer(config, deps)` takes, with file contents and parsed settings instead of flags. It is
+ * translated into flags. Fields that were added after the first release are optional.
  */
 import type { AdmissionConfiguration } from './admission/read-configuration.ts';
 import type { Authenticator } from './authn/authenticator.ts';

@@ -39,7 +39,7 @@ test('a second server on the same store changes nothing', async () => {
   await second.stop();
 });
 
-test('create answers 201 with uid, creationTimestamp, resourceVersion and defaults', async () => {
+test('create returns 201 with uid, creationTimestamp, resourceVersion and defaults', async () => {
   await api.namespace('create');
   const made = await api.make('/api/v1/namespaces/create/pods', pod('web'));
   assert.match(made.metadata.uid, /^[\da-f-]{36}$/);
@@ -56,14 +56,14 @@ test('create answers 201 with uid, creationTimestamp, resourceVersion and defaul
   assert.equal(again.json.reason, 'AlreadyExists');
 });
 
-test('generateName makes names of its own until one is free', async () => {
+test('generateName retries until it finds an unused name', async () => {
   const made = await api.make('/api/v1/namespaces/default/configmaps', { metadata: { generateName: 'x-' } });
   assert.match(made.metadata.name, /^x-[bcdfghjklmnpqrstvwxz2456789]{5}$/);
 });
 
 const REFUSED: [string, string, object | undefined, number, string | undefined][] = [
   [
-    'a namespace that is not that of the path',
+    'a namespace that differs from the path',
     'POST /api/v1/namespaces/default/configmaps',
     { metadata: { name: 'a', namespace: 'b' } },
     400,
@@ -77,7 +77,7 @@ const REFUSED: [string, string, object | undefined, number, string | undefined][
     undefined,
   ],
   [
-    'a namespace that is not there',
+    'a missing namespace',
     'POST /api/v1/namespaces/nowhere/configmaps',
     { metadata: { name: 'a' } },
     404,
@@ -104,13 +104,7 @@ const REFUSED: [string, string, object | undefined, number, string | undefined][
     404,
     'NotFound',
   ],
-  [
-    'an object that is not there',
-    'GET /api/v1/namespaces/default/configmaps/none',
-    undefined,
-    404,
-    'NotFound',
-  ],
+  ['a missing object', 'GET /api/v1/namespaces/default/configmaps/none', undefined, 404, 'NotFound'],
   [
     'a verb the resource does not have',
     'GET /apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
@@ -140,7 +134,7 @@ const REFUSED: [string, string, object | undefined, number, string | undefined][
     'Invalid',
   ],
   [
-    'a PATCH of a kind nobody knows',
+    'a PATCH of an unknown type',
     'PATCH /api/v1/namespaces/default/configmaps/a',
     { data: {} },
     415,
@@ -148,7 +142,7 @@ const REFUSED: [string, string, object | undefined, number, string | undefined][
   ],
 ];
 for (const [title, line, body, code, reason] of REFUSED) {
-  test(`refuses ${title} with ${code} ${reason ?? 'and no reason'}`, async () => {
+  test(`rejects ${title} with ${code} ${reason ?? 'and no reason'}`, async () => {
     const answer = await api.ask(line, body === undefined ? {} : { body });
     assert.equal(answer.code, code, answer.text);
     assert.equal(answer.json.reason, reason);
@@ -157,7 +151,7 @@ for (const [title, line, body, code, reason] of REFUSED) {
   });
 }
 
-test('fieldValidation: Warn tells, Strict refuses, Ignore drops silently', async () => {
+test('fieldValidation: Warn reports unknown fields, Strict rejects them, and Ignore drops them silently', async () => {
   const body = { metadata: { name: 'fv' }, dada: {} };
   const path = '/api/v1/namespaces/default/configmaps';
   const warned = await api.ask(`POST ${path}?dryRun=All`, { body });
@@ -173,7 +167,7 @@ test('fieldValidation: Warn tells, Strict refuses, Ignore drops silently', async
   assert.equal((await api.ask(`GET ${path}/fv`)).code, 404, 'a dry run stores nothing');
 });
 
-test('A1 eight writers of one counter lose no increment', async () => {
+test('A1 eight concurrent writers of one counter lose no increments', async () => {
   const path = '/api/v1/namespaces/default/configmaps';
   await api.make(path, { metadata: { name: 'counter' }, data: { n: '0' } });
   const increment = async (): Promise<void> => {
@@ -194,7 +188,7 @@ test('A1 eight writers of one counter lose no increment', async () => {
   assert.equal((await api.ask(`GET ${path}/counter`)).json.data.n, '200');
 });
 
-test('A1 patches without a resourceVersion are tried again until they fit', async () => {
+test('A1 patches without a resourceVersion are retried on conflict', async () => {
   const path = '/api/v1/namespaces/default/configmaps';
   await api.make(path, { metadata: { name: 'patched' } });
   const patches = Array.from({ length: 20 }, (_, i) =>
@@ -214,7 +208,7 @@ test('an update that changes nothing keeps the resourceVersion', async () => {
   assert.equal(put.json.metadata.resourceVersion, made.metadata.resourceVersion);
 });
 
-test('a stale resourceVersion or another uid is a conflict', async () => {
+test('a stale resourceVersion or a different uid is a conflict', async () => {
   const path = '/api/v1/namespaces/default/configmaps';
   const made = await api.make(path, { metadata: { name: 'stale' } });
   await api.ask(`PATCH ${path}/stale`, { body: { data: { a: 'b' } }, type: 'application/merge-patch+json' });
@@ -223,7 +217,7 @@ test('a stale resourceVersion or another uid is a conflict', async () => {
   assert.equal((await api.ask(`PUT ${path}/stale`, { body: foreign })).code, 409);
 });
 
-test('status is written through /status only, spec never through it', async () => {
+test('status can only be written through /status, which never changes the spec', async () => {
   await api.namespace('status');
   const path = '/api/v1/namespaces/status/pods/p';
   const made = await api.make('/api/v1/namespaces/status/pods', {
@@ -242,7 +236,7 @@ test('status is written through /status only, spec never through it', async () =
   assert.equal(put.json.metadata.generation, made.metadata.generation);
 });
 
-test('a page and its continuation are of one resourceVersion', async () => {
+test('all pages of a list have the same resourceVersion', async () => {
   await api.make('/api/v1/namespaces', { metadata: { name: 'pages' } });
   const path = '/api/v1/namespaces/pages/configmaps';
   for (const name of ['a', 'b', 'c', 'd', 'e']) await api.make(path, { metadata: { name } });
@@ -265,13 +259,13 @@ test('a page and its continuation are of one resourceVersion', async () => {
   api.store.compactedRevision = 0;
 });
 
-test('a resourceVersion from the future is waited for, then 504', async () => {
+test('a request for a future resourceVersion waits, and then gets 504', async () => {
   const answer = await api.ask(`GET /api/v1/namespaces?resourceVersion=${api.store.revision + 100}`);
   assert.equal(answer.code, 504);
   assert.equal(answer.json.details.causes[0].reason, 'ResourceVersionTooLarge');
 });
 
-test('lists come as tables, as metadata only, or as YAML when asked for so', async () => {
+test('lists can be requested as tables, as metadata only, or as YAML', async () => {
   const table = await api.ask('GET /api/v1/namespaces', {
     headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json' },
   });
@@ -316,7 +310,7 @@ test('a deployment is scaled through /scale, by PUT and by PATCH', async () => {
   assert.deepEqual([json.spec.replicas, json.metadata.generation], [5, 3]);
 });
 
-test('binding gives a pod its node once', async () => {
+test('a pod can only be bound to a node once', async () => {
   await api.namespace('binding');
   await api.make('/api/v1/namespaces/binding/pods', pod('p'));
   const bind = (node: string) =>
@@ -337,7 +331,7 @@ test('binding gives a pod its node once', async () => {
   assert.equal(onNode.json.items.length, 1);
 });
 
-test('aggregated discovery, group lists, OpenAPI, version and health answer', async () => {
+test('aggregated discovery, group lists, OpenAPI, version and health are served', async () => {
   const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json';
   const aggregated = await api.ask('GET /apis', { headers: { accept } });
   assert.equal(aggregated.json.kind, 'APIGroupDiscoveryList');
@@ -355,7 +349,7 @@ test('aggregated discovery, group lists, OpenAPI, version and health answer', as
   assert.ok((await api.ask('GET /openid/v1/jwks')).text.includes('"kid"'));
 });
 
-test('JSON is indented for curl, wget and browsers, and for whoever asks; errors too', async () => {
+test('JSON, including errors, is indented for curl, wget and browsers, and on request', async () => {
   const headers = { 'user-agent': 'curl/8.5.0' };
   const path = 'GET /api/v1/namespaces/default';
   assert.match((await api.ask(path, { headers })).text, /^\{\n {2}"/);
@@ -365,7 +359,7 @@ test('JSON is indented for curl, wget and browsers, and for whoever asks; errors
   assert.match((await api.ask(path)).text, /^\{"/);
 });
 
-test('readyz fails as soon as the end has begun, livez does not', async () => {
+test('readyz fails as soon as shutdown begins, but livez does not', async () => {
   const ending = await Harness.start();
   ending.server.beginStop();
   const ready = await ending.ask('GET /readyz?verbose');
@@ -375,7 +369,7 @@ test('readyz fails as soon as the end has begun, livez does not', async () => {
   await ending.stop();
 });
 
-test('a cache that is not synced answers 503, a store that does not answer 504', async () => {
+test('an unsynced cache gives 503, and an unresponsive etcd gives 504', async () => {
   const broken = await Harness.start();
   const { StoreError } = await import('./store/store.ts');
   broken.store.failure = new StoreError('unknown', 'no leader');
@@ -386,7 +380,7 @@ test('a cache that is not synced answers 503, a store that does not answer 504',
   await broken.stop();
 });
 
-test('before the first load probes are answered, and nobody is turned away: 503', async () => {
+test('before the cache is loaded, probes are served and other requests get 503 instead of an authorization error', async () => {
   const { ApiServer } = await import('./server.ts');
   const { MemoryStore } = await import('./testing/memory-store.ts');
   const { testFlags } = await import('./testing/harness.ts');

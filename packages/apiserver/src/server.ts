@@ -56,13 +56,13 @@ export interface ApiServerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** Aborted when the server stops. By default `stop` aborts one. */
+  /** Aborted when the server stops. If none is given, the server creates one that `stop` aborts. */
   readonly signal?: AbortSignal;
 }
 
 const CONVERSION_SECONDS_MAX = 30;
 
-/** All parts of a server except its listeners. Each needs only those above it, and takes what it needs from `base`. */
+/** Creates all parts of a server except its listeners. Each part depends only on earlier ones, and takes what it needs from `base`. */
 function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, released?: ReleasedSettings) {
   const { clock, random } = deps;
   const context = { ...deps, flags, released, features: new FeatureGates(flags['feature-gates']) };
@@ -72,7 +72,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   const base = { ...context, ...createStorage(deps.store, context) };
   const { objects, lookup, gated, features } = base;
 
-  // 2. What every request passes: who asks, whether there is room, and whether they may.
+  // 2. Stages for every request: authentication, flow control and authorization.
   const { authenticator, tokens, authorities, joinParts } = createAuthenticator(base);
   const limiter = createFlowController(base);
   const { authorizer, rbac, useAuthorizers } = createAuthorizer(base);
@@ -87,7 +87,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     dialEndpoint(await serviceEndpoint(service, base), signal, dialPod);
   const webhooks = new WebhookClient({ dial, clock });
 
-  // 4. What a write passes: admission, checks of the user's rights to fields, and the allocation of addresses and ports.
+  // 4. Stages for writes: admission, field-level authorization, and the allocation of IPs and ports.
   const admissionMetrics = new AdmissionMetrics();
   const admission = new Admission([
     ...admissionPlugins({ ...base, authorizer, webhooks, admissionMetrics }),
@@ -106,7 +106,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   const gaps = new GapWarnings(features);
   const registry: Registry = { objects, gated, gaps, admission, guards, allocators: [allocator] };
 
-  // 5. The verbs of resources, and the resources that users add.
+  // 5. The handlers of resource verbs, and custom resources.
   const dispatcher = new Dispatcher(registry, {
     ...reviewHandlers({ authenticator, authorizer }),
     ...componentStatusHandlers(base),
@@ -120,7 +120,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   const backends = new Backends((service, tls) => new ServiceAgent(service, tls, { dial, clock }), flags);
   const aggregator = new Aggregator({ ...base, backends });
 
-  // 6. What the server tells about itself: health, discovery, metrics, the audit log and traces.
+  // 6. Observability: health, discovery, metrics, the audit log and traces.
   const address = advertiseAddress(flags);
   const metrics = createMetrics({ ...base, limiter, admissionMetrics });
   const routes = nonResourceRoutes({ ...base, address, state, metrics, limiter, tokens, aggregator });
@@ -128,7 +128,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   const ring = flags.tracing ? new TraceRing(clock.now().toString(36)) : undefined;
   if (ring !== undefined) routes.push(traceRoute(ring, authorizer, clock));
 
-  // 7. The pipeline, which leads each request through all of the above.
+  // 7. The pipeline, which takes each request through all of the above.
   const pipeline = new Pipeline({
     ...base,
     authenticator,
@@ -144,7 +144,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     ring,
   });
 
-  // 8. The work in the background, which `bootstrap` starts in this order.
+  // 8. Background workers, which `bootstrap` starts in this order.
   const clusterIP = must(ips.own[0]).first;
   const masterService = new MasterService({
     ...base,
@@ -192,7 +192,7 @@ export class ApiServer {
   /** The address at which other components reach this server. */
   readonly address: string;
   readonly #parts: Parts;
-  /** Resolves when the optional ways to authenticate are loaded. */
+  /** Resolves when the optional authenticators are loaded. */
   readonly #joined: Promise<void>;
   readonly #stopper = new AbortController();
 
@@ -200,7 +200,7 @@ export class ApiServer {
   constructor(config: ReleasedConfig | ApiServerFlags, given: ApiServerDeps) {
     const deps = { ...given, signal: given.signal ?? this.#stopper.signal };
     const isFlags = 'secure-port' in config;
-    if (isFlags && !wrapped.has(given)) throw new Error('a server with flags is created by ApiServer.create');
+    if (isFlags && !wrapped.has(given)) throw new Error('use ApiServer.create to create a server from flags');
     const { flags, removeFiles } = isFlags ? { flags: config, removeFiles: undefined } : flagsOf(config);
     const released = isFlags ? undefined : { ...config, jwtIssuers: config.security?.jwtIssuers ?? [] };
     try {
@@ -245,7 +245,8 @@ export class ApiServer {
   /** @deprecated A server with flags reloads `--authentication-config` by itself. */
   readonly useAuthentication = ({ jwtIssuers, anonymous }: ReleasedAuthentication): void => {
     const { released, authenticator } = this.#parts;
-    if (released === undefined) throw new Error('a server with flags follows --authentication-config');
+    if (released === undefined)
+      throw new Error('a server created from flags reloads --authentication-config itself');
     released.useIssuers?.(jwtIssuers);
     released.jwtIssuers = jwtIssuers;
     authenticator.anonymous = anonymous;
@@ -285,7 +286,7 @@ export class ApiServer {
     log.info('bootstrapped');
   }
 
-  /** Lets `/readyz` fail from now on. */
+  /** Makes `/readyz` fail from now on. */
   beginStop(): void {
     this.#parts.state.isStopping = true;
   }

@@ -1,4 +1,4 @@
-/** The store as other programs leave it: restored from a snapshot, or written by Kubernetes' own API server. */
+/** Tests with etcd data that other programs have changed: restored from a snapshot, or written by upstream's API server. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { protobufOf } from '@kubelab/api/server';
@@ -28,7 +28,7 @@ function protobuf(apiVersion: string, kind: string, name: string, fields: object
   return must(protobufOf({ apiVersion, kind, metadata, ...fields }));
 }
 
-test('after the store was restored, its state is served, and watches from the lost revisions expire', async (t) => {
+test('after etcd is restored, its state is served and watches from the lost revisions expire', async (t) => {
   const api = await start(t);
   await api.make(CM, { metadata: { name: 'one' } });
   const snapshot = api.store.revision;
@@ -37,7 +37,7 @@ test('after the store was restored, its state is served, and watches from the lo
   const { resourceVersion } = (await api.ask(`GET ${CM}`)).json.metadata;
 
   api.store.restore(snapshot);
-  // No reader is needed for the cache to notice it.
+  // The cache notices the restore without any read request.
   await eventually(
     'the cache is loaded again',
     () => api.server.objects.cache.revision < Number(resourceVersion),
@@ -56,7 +56,7 @@ test('after the store was restored, its state is served, and watches from the lo
   assert.equal((await api.ask(`GET ${CM}/two`)).code, 200);
 });
 
-test('objects in protobuf are read, converted to the stored version, and changed', async (t) => {
+test('objects stored as protobuf can be read, converted to the storage version, and updated', async (t) => {
   const request = { name: 'gpu', deviceClassName: 'gpus' };
   const api = await start(t, {
     'configmaps/default/a': protobuf('v1', 'ConfigMap', 'a', { data: { k: 'v' } }),
@@ -77,7 +77,7 @@ test('objects in protobuf are read, converted to the stored version, and changed
   );
 });
 
-test('JSON that ends with a newline gives one line in a watch', async (t) => {
+test('stored JSON with a trailing newline is sent as one line in a watch', async (t) => {
   const value =
     '{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"a","namespace":"default","creationTimestamp":null}}\n';
   const api = await start(t, { 'configmaps/default/a': Buffer.from(value) });
@@ -87,14 +87,14 @@ test('JSON that ends with a newline gives one line in a watch', async (t) => {
   assert.match(frames.join(''), /^[^\n]+"namespace":"default"\}\}\}\n$/);
 });
 
-test('a value that is encrypted is reported, not left out of the list', async (t) => {
+test('an encrypted value causes an error instead of being omitted from the list', async (t) => {
   const api = await start(t, { 'secrets/default/s': Buffer.from('k8s:enc:aescbc:v1:key1:…') });
   const { code, json } = await api.ask('GET /api/v1/secrets');
   assert.equal(code, 500);
   assert.match(json.message, /secrets\/default\/s cannot be read: it is encrypted/);
 });
 
-test('SVC-1 the node ports of Services that Kubernetes has made are taken, and those of Services that it has deleted are free', async (t) => {
+test("SVC-1 node port allocations are repaired after upstream's API server has created or deleted Services", async (t) => {
   const spec = (nodePort: number) => ({ type: 'NodePort', ports: [{ port: 80, nodePort }] });
   const api = await start(t, {
     'services/specs/default/theirs': protobuf('v1', 'Service', 'theirs', { spec: spec(30001) }),
@@ -105,7 +105,7 @@ test('SVC-1 the node ports of Services that Kubernetes has made are taken, and t
   assert.deepEqual([await create(30001), await create(30002)], [422, 201]);
 });
 
-test('a definition that is stored in v1beta1 is served with its schema, subresources, columns and webhook', async (t) => {
+test('a CRD stored as v1beta1 is served with its schema, subresources, columns and webhook', async (t) => {
   const schema = { openAPIV3Schema: { type: 'object' } };
   const clientConfig = { url: 'https://127.0.0.1:1/' };
   const kept = {

@@ -45,7 +45,7 @@ for (const resource of resources.filter(({ verbs }) => verbs.includes('create') 
   const kind = qualifiedResource(resource);
   const sample = SAMPLES[kind];
   if (sample === undefined) continue;
-  test(`every verb and subresource that discovery names answers: ${kind} ${resource.version}`, async () => {
+  test(`every verb and subresource in discovery works: ${kind} ${resource.version}`, async () => {
     const collection = collectionOf(resource);
     const name = NAMES[kind] ?? 'sample';
     const one = `${collection}/${name}`;

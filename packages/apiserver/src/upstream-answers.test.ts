@@ -1,4 +1,4 @@
-/** Requests whose answers were compared with those of kube-apiserver. */
+/** Tests of responses that were compared with those of kube-apiserver. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createAuthority } from '@kubelab/pki';
@@ -21,7 +21,7 @@ after(() => api.stop());
 const tried = (path: string, fields: object, name = 'tried'): Promise<Answer> =>
   api.ask(`POST ${path}?dryRun=All`, { body: { metadata: { name }, ...fields } });
 
-test('binding a pod does not count as a change of its spec, and evicting it says why it goes', async () => {
+test('binding a pod does not increment its generation, and evicting it records the reason', async () => {
   const path = `${CORE}/pods/evicted`;
   await api.make(`${CORE}/pods`, pod('evicted'));
   await api.make(`${path}/binding`, { target: { name: 'node-1' } });
@@ -44,7 +44,7 @@ test('binding a pod does not count as a change of its spec, and evicting it says
   ]);
 });
 
-test('resourceVersion 0 is none in a new object, and an apply that creates ignores any', async () => {
+test('create treats resourceVersion 0 as unset, and an apply that creates ignores any resourceVersion', async () => {
   const body = (resourceVersion: string) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -62,7 +62,7 @@ test('resourceVersion 0 is none in a new object, and an apply that creates ignor
   );
 });
 
-test('the other version of a kind can be replaced without a resourceVersion, like the stored one', async () => {
+test('a non-storage version of a kind allows updates without a resourceVersion, like the storage version', async () => {
   for (const [path, sample] of [
     [at('events.k8s.io/v1', 'events'), 'events.events.k8s.io'],
     [at('autoscaling/v1', 'horizontalpodautoscalers'), 'horizontalpodautoscalers.autoscaling'],
@@ -77,7 +77,7 @@ test('the other version of a kind can be replaced without a resourceVersion, lik
   assert.equal(created.code, 201);
 });
 
-test('a Job without labels gets all those of its pods, and deleting it without a policy warns', async () => {
+test("a Job without labels gets its template's labels, and deleting it without a propagation policy warns", async () => {
   const jobs = at('batch/v1', 'jobs');
   const labels = { app: 'x' };
   const spec = { template: { ...(specOf('jobs.batch')['template'] as object), metadata: { labels } } };
@@ -89,12 +89,12 @@ test('a Job without labels gets all those of its pods, and deleting it without a
   assert.deepEqual((await api.ask(`DELETE ${jobs}/b?propagationPolicy=Orphan`)).warnings, []);
 });
 
-test('the priority classes of the system cannot be deleted', async () => {
+test('system priority classes cannot be deleted', async () => {
   for (const name of ['system-node-critical', 'system-cluster-critical'])
     assert.equal((await api.ask(`DELETE /apis/scheduling.k8s.io/v1/priorityclasses/${name}`)).code, 403);
 });
 
-test('a time zone is spelled as in the IANA database', async () => {
+test('a time zone must be spelled as in the IANA database', async () => {
   const good =
     'UTC GMT EST CET Etc/GMT+1 Etc/UTC Japan US/Pacific Asia/Kolkata Europe/Berlin America/Argentina/Buenos_Aires';
   const bad = 'PST Pst utc Utc europe/berlin Europe/BERLIN us/pacific Asia/KOLKATA SystemV/AST4 +02:00';
@@ -111,7 +111,7 @@ test('a time zone is spelled as in the IANA database', async () => {
   }
 });
 
-test('claim templates need a name that a volume can have, and the target of an autoscaler its group', async () => {
+test("claim templates need a valid volume name, and an autoscaler's target needs its API group", async () => {
   for (const name of [undefined, 'Bad_name', 'a.b']) {
     const volumeClaimTemplates = [{ metadata: { name }, spec: specOf('persistentvolumeclaims') }];
     const answer = await tried(at('apps/v1', 'statefulsets'), {
@@ -129,7 +129,7 @@ test('claim templates need a name that a volume can have, and the target of an a
   );
 });
 
-test('a definition is refused for an empty list or map type, and warned of formats without an effect', async () => {
+test('a CRD is rejected for an empty list or map type, and gets a warning for unrecognized formats', async () => {
   const defined = (properties: object) => {
     const schema = { openAPIV3Schema: { type: 'object', properties } };
     const spec = {
@@ -150,7 +150,7 @@ test('a definition is refused for an empty list or map type, and warned of forma
   assert.deepEqual(made.json.status, { acceptedNames: { plural: '', kind: '' }, storedVersions: ['v1'] });
 });
 
-test('odd values that Kubernetes accepts, corrects or drops', async () => {
+test('unusual values are accepted, corrected or dropped as in Kubernetes', async () => {
   const topologySpreadConstraints = [
     { maxSkew: 1, topologyKey: 'Not ok!', whenUnsatisfiable: 'DoNotSchedule' },
   ];
@@ -178,7 +178,7 @@ test('odd values that Kubernetes accepts, corrects or drops', async () => {
   });
 });
 
-test('a TLS Secret that no server could use is stored with a warning', async () => {
+test('an unusable TLS Secret is stored with a warning', async () => {
   const [one, other] = await Promise.all([
     createAuthority('one', Date.now()),
     createAuthority('other', Date.now()),
@@ -195,7 +195,7 @@ test('a TLS Secret that no server could use is stored with a warning', async () 
   assert.deepEqual(await warnings(one.cert, one.key), []);
 });
 
-test('doubled keys are named with their line in an apply, and in the order of the text among unknown fields', async () => {
+test('duplicate keys are reported with their line in an apply, and otherwise in document order with unknown fields', async () => {
   const bytes = Buffer.from('apiVersion: v1\nkind: ConfigMap\ndata:\n  a: b\n  a: c\n');
   const applied = (mode: string) =>
     api.ask(`PATCH ${CORE}/configmaps/twice?fieldManager=m&fieldValidation=${mode}`, { bytes, type: APPLY });
@@ -208,7 +208,7 @@ test('doubled keys are named with their line in an apply, and in the order of th
   assert.match(created.json.message, /: unknown field "u", duplicate field "data.a", unknown field "v"$/);
 });
 
-test('a refusal names a bound role that does not exist', async () => {
+test('a Forbidden error mentions a bound role that does not exist', async () => {
   await api.make(at('rbac.authorization.k8s.io/v1', 'rolebindings'), {
     metadata: { name: 'a' },
     roleRef: { kind: 'Role', name: 'absent' },
@@ -218,7 +218,7 @@ test('a refusal names a bound role that does not exist', async () => {
   assert.match(json.message, /: RBAC: role.rbac.authorization.k8s.io "absent" not found$/);
 });
 
-test('the weights in Accept decide before its order', async () => {
+test('q-values in Accept take precedence over order', async () => {
   const typeFor = async (accept: string) =>
     (await api.ask(`GET ${CORE}`, { headers: { accept } })).headers['content-type'];
   assert.equal(await typeFor('application/json;q=0.5, application/yaml'), 'application/yaml');
@@ -226,7 +226,7 @@ test('the weights in Accept decide before its order', async () => {
   assert.equal(await typeFor('application/yaml;q=0, application/json;q=0.1'), 'application/json');
 });
 
-test('fields that Go writes although they are zero, and the Status of a deletion without a code', async () => {
+test("responses include the zero values that Go writes, and a deletion's Status has no code", async () => {
   const sets = at('apps/v1', 'statefulsets');
   const set = await api.make(sets, {
     metadata: { name: 'a' },
@@ -245,7 +245,7 @@ test('fields that Go writes although they are zero, and the Status of a deletion
   ]);
 });
 
-test('the items of a list of a built-in kind do not name it', async () => {
+test('list items of built-in kinds have no kind or apiVersion', async () => {
   for (const name of ['i', 'j'])
     await api.make('/api/v1/namespaces/default/configmaps', { metadata: { name }, data: { a: 'b' } });
   const { json } = await api.ask('GET /api/v1/namespaces/default/configmaps');
@@ -260,7 +260,7 @@ test('the items of a list of a built-in kind do not name it', async () => {
   assert.deepEqual(yaml.text.match(/kind: .*/g), ['kind: ConfigMapList']);
 });
 
-test('the resources of a pod as a whole can be resized, but not removed', async () => {
+test('pod-level resources can be resized, but not removed', async () => {
   await api.make(`${CORE}/pods`, pod('whole', { resources: { requests: { cpu: '1' } } }));
   const resize = (resources: object | null) =>
     api.ask(`PATCH ${CORE}/pods/whole/resize`, {
@@ -276,7 +276,7 @@ test('the resources of a pod as a whole can be resized, but not removed', async 
   );
 });
 
-test('fields that Go writes as null are in the answers, and writing them back changes nothing', async () => {
+test('responses include the nulls that Go writes, and writing them back changes nothing', async () => {
   const slices = at('discovery.k8s.io/v1', 'endpointslices');
   await api.make(slices, { metadata: { name: 'empty' }, addressType: 'IPv4', ports: [] });
   await api.make(`${CORE}/pods`, pod('probed'));
@@ -291,7 +291,7 @@ test('fields that Go writes as null are in the answers, and writing them back ch
   assert.deepEqual((await api.ask(`PUT ${CORE}/pods/probed/status`, { body: bound })).json, bound);
 });
 
-test('a scale of 0 names no replicas, and a review has no name', async () => {
+test('a Scale of 0 omits replicas, and a review has no name', async () => {
   const path = at('apps/v1', 'deployments');
   await api.make(path, { metadata: { name: 'off' }, spec: { ...specOf('deployments.apps'), replicas: 0 } });
   assert.deepEqual((await api.ask(`GET ${path}/off/scale`)).json.spec, {});
@@ -300,7 +300,7 @@ test('a scale of 0 names no replicas, and a review has no name', async () => {
   assert.deepEqual(review.json.metadata, {});
 });
 
-test('one object cannot be read as the metadata of a list', async () => {
+test('a single object cannot be requested as a PartialObjectMetadataList', async () => {
   const headers = { accept: 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' };
   assert.equal((await api.ask('GET /api/v1/namespaces/surface', { headers })).code, 406);
 });

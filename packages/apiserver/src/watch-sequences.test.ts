@@ -59,7 +59,7 @@ test('a pod gets its deletionTimestamp before it is removed, even without a grac
   assert.deepEqual(await eventsOf(PODS, evict), ['MODIFIED', ...removal]);
 });
 
-test('during a grace period only a shorter one changes the pod', async () => {
+test('deleting a terminating pod only changes it if the grace period is shorter', async () => {
   await api.make(PODS, pod('slow', BOUND));
   const queries = [
     '',
@@ -76,7 +76,7 @@ test('during a grace period only a shorter one changes the pod', async () => {
   ]);
 });
 
-test('of two deletes of a pod at once, one writes each event', async () => {
+test('two concurrent deletes of a pod cause each event only once', async () => {
   await api.make(PODS, pod('twice'));
   const both = () => Promise.all([1, 2].map(() => api.ask(`DELETE ${PODS}/twice`)));
   assert.deepEqual(await eventsOf(PODS, both), ['MODIFIED 0', 'DELETED 0']);
@@ -145,7 +145,7 @@ test('an apply that drops the last owned finalizer removes the whole list', asyn
   );
 });
 
-test('each kind decides which metadata a write to its status can change', async () => {
+test('the metadata that a status write can change depends on the kind', async () => {
   const metadata = { ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: 'n', uid: 'u' }] };
   const attachment = {
     spec: { attacher: 'a.example.com', nodeName: 'n', source: { persistentVolumeName: 'v' } },
@@ -164,7 +164,7 @@ test('each kind decides which metadata a write to its status can change', async 
   }
 });
 
-test('a Service loses its load balancer status together with its type', async () => {
+test('a Service loses its load balancer status when its type changes', async () => {
   const services = '/api/v1/namespaces/default/services';
   await api.make(services, {
     metadata: { name: 'lb' },

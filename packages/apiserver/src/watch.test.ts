@@ -51,7 +51,7 @@ test('A2 list, then watch from its resourceVersion, misses nothing', async () =>
   await events.stop();
 });
 
-test('A2 a watch from a version older than the history begins, says so in an ERROR event and ends', async () => {
+test('A2 a watch from a version older than the history sends an ERROR event and ends', async () => {
   const late = await Harness.start({ store: api.store });
   const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
   for (const headers of [{}, { accept }]) {
@@ -71,7 +71,7 @@ test('A2 a watch from a version older than the history begins, says so in an ERR
   await late.stop();
 });
 
-test('a watch is asked for by any word but 0 and false', async () => {
+test('any value of the watch parameter except 0 and false starts a watch', async () => {
   for (const [text, kind] of [
     ['watch=True', 'watch'],
     ['watch=1', 'watch'],
@@ -86,7 +86,7 @@ test('a watch is asked for by any word but 0 and false', async () => {
   }
 });
 
-test('sendInitialEvents gives what there is, then a bookmark that says so', async () => {
+test('sendInitialEvents sends the existing objects, followed by a bookmark', async () => {
   await api.make(CM, { metadata: { name: 's1', labels: { set: 'initial' } } });
   const query =
     'watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&labelSelector=set%3Dinitial';
@@ -102,7 +102,7 @@ test('sendInitialEvents gives what there is, then a bookmark that says so', asyn
   assert.deepEqual(plain.seen, ['ADDED s1'], 'without bookmarks none ends the initial events');
 });
 
-test('a watch by name or labels sees only those; leaving the selection is DELETED', async () => {
+test('a watch by name or label only sees matching objects, and one that stops matching is DELETED', async () => {
   await api.make(CM, { metadata: { name: 'l1', labels: { color: 'red' } } });
   const red = await watch(`GET ${CM}?watch=true&labelSelector=color%3Dred`);
   const one = await watch(`GET ${CM}?watch=true&fieldSelector=metadata.name%3Dl1`);
@@ -121,7 +121,7 @@ test('a watch by name or labels sees only those; leaving the selection is DELETE
   await one.stop();
 });
 
-test('a table watch sends one-row tables, the columns only in the first', async () => {
+test('a table watch sends one-row tables, with columns only in the first', async () => {
   const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
   await api.make(CM, { metadata: { name: 't1', labels: { set: 'table' } } });
   const events = await watch(`GET ${CM}?watch=true&labelSelector=set%3Dtable`, { accept });

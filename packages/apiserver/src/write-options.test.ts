@@ -32,14 +32,14 @@ const REFUSED: [line: string, asked: object, message: RegExp][] = [
   ],
 ];
 for (const [line, asked, message] of REFUSED) {
-  test(`refuses ${line.slice(0, 90)}`, async () => {
+  test(`rejects ${line.slice(0, 90)}`, async () => {
     const refused = await api.ask(line, asked);
     assert.equal(refused.code, 422);
     assert.match(refused.json.message, message);
   });
 }
 
-test('unknown fields are dropped, told or refused, in the words of each kind of write', async () => {
+test('unknown fields are dropped, reported or rejected, with the message for each kind of write', async () => {
   const odd = { metadata: { name: 'odd' }, extra: 1 };
   const warned = await api.ask(`POST ${CM}`, { body: odd });
   assert.deepEqual([warned.code, warned.warnings], [201, ['unknown field "extra"']]);
@@ -65,7 +65,7 @@ test('unknown fields are dropped, told or refused, in the words of each kind of 
   );
 });
 
-test('a patch may give an object without a namespace one, as charts do, and it is dropped', async () => {
+test('a namespace in a patch of a cluster-scoped object is ignored, because charts often set one', async () => {
   const roles = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
   await api.make(roles, { metadata: { name: 'scraper', namespace: 'default' }, rules: [] });
   const body = { metadata: { namespace: 'default', labels: { a: 'b' } } };
@@ -73,7 +73,7 @@ test('a patch may give an object without a namespace one, as charts do, and it i
   assert.deepEqual([code, json.metadata.labels, json.metadata.namespace], [200, { a: 'b' }, undefined]);
 });
 
-test('a pod’s token for the API is good for a year, and says when it should have been renewed', async () => {
+test("a pod's API token is valid for a year, and records when it should be renewed", async () => {
   const accounts = '/api/v1/namespaces/default/serviceaccounts';
   await api.make(accounts, { metadata: { name: 'default' } });
   const pod = await api.make('/api/v1/namespaces/default/pods', {
@@ -100,7 +100,7 @@ test('a pod’s token for the API is good for a year, and says when it should ha
   assert.equal(foreign.seconds, 3607);
 });
 
-test('what a dry run answers was never stored, so it has no resourceVersion', async () => {
+test('the response to a dry run has no resourceVersion', async () => {
   const { metadata } = (await api.ask(`POST ${CM}?dryRun=All`, { body: { metadata: { name: 'dry' } } })).json;
   assert.deepEqual([metadata.name, 'uid' in metadata, 'resourceVersion' in metadata], ['dry', true, false]);
 });

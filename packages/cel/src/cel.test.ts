@@ -100,11 +100,11 @@ const REFUSED: readonly [string, string][] = [
 ]; // biome-ignore format: a table
 
 suite('CEL', () => {
-  test('what Kubernetes documents to be true is true', () => {
+  test("the examples in Kubernetes' documentation evaluate to true", () => {
     for (const source of TRUE) assert.equal(evaluate(source), true, source);
   });
 
-  test('a wrong expression is refused with its place, in the words of cel-go', () => {
+  test("an invalid expression is rejected with its position and cel-go's message", () => {
     for (const [source, message] of REFUSED) {
       assert.throws(() => environment.compile(source), { name: CompileError.name, message });
     }
@@ -124,7 +124,7 @@ suite('CEL', () => {
     }
   });
 
-  test('what has no value while it runs is an error that tells why', () => {
+  test('runtime errors report their cause', () => {
     const cases: readonly [string, RegExp][] = [
       ['object.nothing == 1', /no such key: nothing/],
       ['1 / (self.replicas - 3) == 1', /division by zero/],
@@ -138,17 +138,17 @@ suite('CEL', () => {
     }
   });
 
-  test('an expression stops when it has cost what it may', () => {
+  test('evaluation stops when the cost limit is exceeded', () => {
     const many = 'lists.range(10000).all(x, lists.range(10000).all(y, x + y >= 0))';
     assert.throws(() => evaluate(many, COST_PER_CALL_MAX), CostLimitError);
     assert.equal(evaluate('self.replicas > 1 || true', 10), true);
   });
 
-  test('a pattern made to blow up takes no longer than another', () => {
+  test('a pathological regular expression does not cause backtracking', () => {
     assert.equal(evaluate(`"${'a'.repeat(60)}!".matches("^(a+)+$")`), false);
   });
 
-  test('the greatest cost follows from the sizes that types allow', () => {
+  test('the maximum cost is estimated from the size limits of the types', () => {
     const bounded = { ...listOf({ ...STRING, elementsMax: 10 }), elementsMax: 5 };
     const env = new Environment({ variables: { small: bounded, large: listOf(STRING), self: spec } });
     assert.ok(env.compile('small.all(x, x.contains("a"))').costMax < 100);
@@ -156,7 +156,7 @@ suite('CEL', () => {
     assert.equal(env.compile('self.replicas > 1').costMax, 3);
   });
 
-  test('the greatest cost is no higher than upstream’s, so that published definitions are accepted', () => {
+  test("the estimated cost is no higher than upstream's, so that published CRDs are accepted", () => {
     const texts = { ...listOf(STRING), elementsMax: 8 };
     const fields = new Map([['hosts', texts]]);
     const self = { ...structOf('object', (name) => fields.get(name)), elementsMax: 0 };
@@ -168,7 +168,7 @@ suite('CEL', () => {
     assert.equal(env.compile('self.hosts.exists(host, host.contains("/"))').costMax, Infinity);
   });
 
-  test('a struct is made where its type is known, and becomes JSON', () => {
+  test('a struct literal of a known type can be created and converted to JSON', () => {
     const types = new Map([['Object', structOf('Object', (name) => (name === 'spec' ? DYN : undefined))]]);
     const env = new Environment({ variables: { on: BOOL }, structType: (name) => types.get(name) });
     const program = env.compile(
@@ -179,7 +179,7 @@ suite('CEL', () => {
     assert.throws(() => env.compile('Object{other: 1}'), /undefined field 'other'/);
   });
 
-  test('every property that can be spelled comes back from its spelling', () => {
+  test('escaped property names round-trip', () => {
     const spellings = {
       'a-b.c/d': 'a__dash__b__dot__c__slash__d',
       namespace: '__namespace__',

@@ -212,7 +212,7 @@ function estimateFold(node: ComprehensionNode, locals: Locals): Estimate {
   const isContainer = node.start.kind === 'list' || node.start.kind === 'map';
   const step = isContainer ? estimate(node.step, withVariables).itemSize : undefined;
   return {
-    // Zero times infinity is zero here.
+    // Treats zero times infinity as zero.
     cost:
       range.cost +
       start.cost +
@@ -224,8 +224,8 @@ function estimateFold(node: ComprehensionNode, locals: Locals): Estimate {
 }
 
 /**
- * Whether a list or map is not simply a part of a variable. Upstream looks for the sizes of its items by their path from `self`; that path
- * is empty here, so that they count as large as `self` itself. Objects have size zero. Published definitions rely on it.
+ * Whether a list or map is computed, and not just a field of a variable. Upstream looks up item sizes by their path from `self`. For a
+ * computed value that path is empty, so items count as being as large as `self`, which is zero for an object. Published CRDs rely on this.
  */
 function isComputed(range: Expression): boolean {
   if (range.kind === 'call') return range.name !== '_[_]';

@@ -51,7 +51,7 @@ test('a missing attribute is an error, but a missing domain is an empty map', ()
   assert.throws(() => selectors.matches('true', DRIVER, listed), /names: unsupported attribute value/);
 });
 
-test('wrong and expensive expressions are refused', () => {
+test('invalid and expensive expressions are rejected', () => {
   const why = (expression: string) => JSON.stringify(deviceSelectorProblem(expression));
   assert.match(why('?!'), /compilation failed: .*Syntax error/);
   assert.match(why('device.color == "red"'), /undefined field 'color'/);

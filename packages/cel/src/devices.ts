@@ -10,7 +10,7 @@ export type SelectableDevice = DeepReadonly<
   Pick<Device, 'attributes' | 'capacity' | 'allowMultipleAllocations'>
 >;
 
-/** The greatest sizes that a ResourceSlice may have, from which the highest cost of an expression follows. */
+/** The size limits of a ResourceSlice, which determine the maximum cost of an expression. */
 const DOMAIN_BYTES_MAX = 63;
 const NAME_BYTES_MAX = 32;
 const VALUE_BYTES_MAX = 64;
@@ -48,7 +48,7 @@ export function highestCostOf(expression: string): number {
   return compile(expression).costMax;
 }
 
-/** Why a new expression is refused: it is wrong, or it could cost too much. */
+/** Why a new expression is rejected: it is invalid, or its estimated cost is too high. */
 export type SelectorProblem = { readonly invalid: string } | { readonly forbidden: string };
 
 export function deviceSelectorProblem(expression: string): SelectorProblem | undefined {
@@ -80,7 +80,7 @@ export class DeviceSelectors {
       this.#values.set(device, (known = { driver, value: valueOf(driver, device) }));
     const result = program.evaluate({ device: known.value }).value;
     if (typeof result !== 'boolean')
-      throw new EvaluationError('the expression has a result that is not a boolean');
+      throw new EvaluationError('the result of the expression is not a boolean');
     return result;
   }
 
@@ -109,7 +109,7 @@ class DomainMap extends CelMap {
     super();
     for (const [name, value] of entries) {
       const slash = name.indexOf('/');
-      // A name without a domain belongs to the driver's own.
+      // A name without a domain is in the driver's domain.
       const domain = slash < 0 ? driver : name.slice(0, slash);
       let names = this.#domains.find(domain) as LiteralMap | undefined;
       if (names === undefined) this.#domains.set(domain, (names = new LiteralMap()));

@@ -127,7 +127,7 @@ export function toJson(value: CelValue): unknown {
   if (value instanceof Duration) return formatDuration(value);
   if (value instanceof Optional) return value.value === undefined ? undefined : toJson(value.value);
   throw new EvaluationError(
-    `a value of type '${value instanceof TypeValue ? 'type' : value.type.name}' has no JSON`,
+    `a value of type '${value instanceof TypeValue ? 'type' : value.type.name}' cannot be converted to JSON`,
   );
 }
 

@@ -1,10 +1,10 @@
 /**
- * Which fields exist in every object of Kubernetes, with an empty value if nothing is set: structs that are no pointers, and lists that are
- * written even when they are empty. Whoever fills such a field owns what is in it, but not the field itself.
+ * Fields that upstream always serializes, even when they are empty: non-pointer structs, and lists without `omitempty`. A manager that
+ * fills such a field owns its contents, but not the field itself.
  */
 import type { Definition } from '../schema/index.ts';
 
-/** The same in every definition but those where they are pointers. */
+/** These fields are always present, except in the definitions where they are pointers. */
 const EVERYWHERE: ReadonlySet<string> = new Set(['metadata', 'spec', 'status']);
 const POINTERS: ReadonlySet<string> = new Set(['CustomResourceSubresources', 'ResourcePoolStatusRequest']);
 
@@ -81,7 +81,7 @@ const MORE: Readonly<Record<string, readonly string[]>> = {
 
 const sets = new Map(Object.entries(MORE).map(([definition, fields]) => [definition, new Set(fields)]));
 
-/** Custom resources only have the fields that somebody has set. */
+/** Custom resources only have the fields that a client has set. */
 export function isAlwaysPresent({ name, conform }: Definition, field: string): boolean {
   if (conform !== undefined) return field === 'metadata';
   return (EVERYWHERE.has(field) && !POINTERS.has(name)) || sets.get(name)?.has(field) === true;

@@ -75,7 +75,7 @@ function refusal(run: () => unknown): ApiError {
 }
 
 describe('server-side apply', () => {
-  test('creates what is not there, owned by the applier', () => {
+  test('creates a missing object, with the applier as its manager', () => {
     const patch = web(
       { replicas: 2, ...containers({ name: 'c', image: 'i', ports: [{ containerPort: 80 }] }) },
       { a: 'b' },
@@ -93,14 +93,14 @@ describe('server-side apply', () => {
     ]);
   });
 
-  test('the same again changes nothing, not even the time', () => {
+  test('applying the same configuration again changes nothing, including the timestamp', () => {
     assert.ok(deployments);
     const patch = web({ replicas: 2 });
     const once = apply(undefined, patch, 'me');
     assert.deepEqual(applyServerSide(deployments, once, patch, by('me', T2)).object, once);
   });
 
-  test('removes what is no longer applied, and the containers that become hollow', () => {
+  test('removes fields that are no longer applied, and parent fields that become empty', () => {
     const once = apply(
       undefined,
       web({ replicas: 2, strategy: { rollingUpdate: { maxSurge: 1 } } }, { a: 'b' }),
@@ -110,7 +110,7 @@ describe('server-side apply', () => {
     assert.deepEqual(withoutOwners(twice), web({ replicas: 2 }));
   });
 
-  test('a zero that is applied is owned, and replaces the value of another manager', () => {
+  test("an applied zero value is owned, and replaces another manager's value", () => {
     const live = apply(undefined, web({ paused: true, ...containers({ name: 'a', args: ['x'] }) }), 'one');
     const zeros = web({ paused: false, ...containers({ name: 'a', args: [] }) }, {});
     assert.match(refusal(() => apply(live, zeros, 'two')).message, /2 conflicts/);
@@ -119,7 +119,7 @@ describe('server-side apply', () => {
     assert.partialDeepStrictEqual(ownedBy(forced, 'two'), ['.metadata.labels', '.spec.paused']);
   });
 
-  test('two managers share a list, each its own elements', () => {
+  test('two managers can own different elements of one list', () => {
     const one = apply(undefined, web(containers({ name: 'a', image: '1' })), 'one');
     const both = apply(one, web(containers({ name: 'b', image: '2' })), 'two');
     assert.deepEqual(
@@ -138,13 +138,13 @@ describe('server-side apply', () => {
     assert.deepEqual(withoutOwners(left), web({ ...expected, replicas: 1 }));
   });
 
-  test('orders shared elements as applied, and leaves those of others where they were between them', () => {
+  test("orders shared elements as applied, and keeps other managers' elements in place", () => {
     const live = apply(undefined, web(containers({ name: 'a' }, { name: 'x' }, { name: 'b' })), 'one');
     const object = apply(live, web(containers({ name: 'b' }, { name: 'a' })), 'two');
     assert.deepEqual(withoutOwners(object), web(containers({ name: 'x' }, { name: 'b' }, { name: 'a' })));
   });
 
-  test('the same value from two managers is owned by both, and no conflict', () => {
+  test('two managers that apply the same value share ownership without a conflict', () => {
     const both = apply(apply(undefined, web({ replicas: 2 }), 'one'), web({ replicas: 2 }), 'two');
     assert.deepEqual(ownedBy(both, 'one'), ['.spec.replicas']);
     assert.deepEqual(ownedBy(both, 'two'), ['.spec.replicas']);
@@ -152,7 +152,7 @@ describe('server-side apply', () => {
     assert.deepEqual(withoutOwners(left), web({ replicas: 2, paused: true }));
   });
 
-  test('another value is a conflict, said as upstream says it', () => {
+  test("applying a different value is a conflict, with upstream's message", () => {
     const live = apply(undefined, web({ replicas: 2, paused: true }), 'one');
     const error = refusal(() => apply(live, web({ replicas: 3 }), 'two'));
     assert.equal(error.code, 409);
@@ -166,7 +166,7 @@ describe('server-side apply', () => {
     assert.equal(two.message, 'Apply failed with 1 conflict: conflict with "one": .spec.replicas');
   });
 
-  test('force takes the field over', () => {
+  test('force takes ownership of a conflicting field', () => {
     const live = apply(undefined, web({ replicas: 2, paused: true }), 'one');
     const object = apply(live, web({ replicas: 3 }), 'two', true);
     assert.deepEqual(withoutOwners(object), web({ replicas: 3, paused: true }));
@@ -174,7 +174,7 @@ describe('server-side apply', () => {
     assert.deepEqual(ownedBy(object, 'two'), ['.spec.replicas']);
   });
 
-  test('what was there before anybody applied belongs to before-first-apply', () => {
+  test('fields that existed before the first apply belong to before-first-apply', () => {
     const live = { ...web({ replicas: 1 }), metadata: { name: 'web', creationTimestamp: T1 } } as KubeObject;
     const message = refusal(() => apply(live, web({ replicas: 3 }), 'me')).message;
     assert.equal(
@@ -196,7 +196,7 @@ describe('server-side apply', () => {
     ],
     ['a wrong type', web({ replicas: 'x' }), 'me', 400, /cannot unmarshal string/],
     [
-      'an element twice',
+      'a duplicate list element',
       web(containers({ name: 'a' }, { name: 'a' })),
       'me',
       400,
@@ -204,14 +204,14 @@ describe('server-side apply', () => {
     ],
   ];
   for (const [name, patch, manager, code, text] of refused) {
-    test(`refuses ${name}`, () => {
+    test(`rejects ${name}`, () => {
       const error = refusal(() => apply(undefined, patch, manager));
       assert.equal(error.code, code);
       assert.match(error.message, text);
     });
   }
 
-  test('API-3 the applier owns exactly what it applied, and nothing of it is missing', () => {
+  test('API-3 the applier owns exactly the applied fields, and all of them are in the result', () => {
     const data = fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd'), fc.constantFrom('1', '2'), {
       minKeys: 1,
     });
@@ -238,8 +238,8 @@ describe('server-side apply', () => {
   });
 });
 
-describe('updates by other means', () => {
-  test('take over what they change and drop what they remove', () => {
+describe('updates that are not applies', () => {
+  test('take ownership of changed fields and drop removed ones', () => {
     assert.ok(deployments);
     const live = apply(undefined, web({ replicas: 2, paused: true }, { a: 'b' }), 'me');
     const updated = { ...live, spec: { replicas: 5 } } as KubeObject;
@@ -253,14 +253,14 @@ describe('updates by other means', () => {
     );
   });
 
-  test('of objects that nobody applied are not tracked', () => {
+  test('are not tracked for objects without managed fields', () => {
     assert.ok(deployments);
     const live = web({ replicas: 1 }) as KubeObject;
     const updated = web({ replicas: 2 }) as KubeObject;
     assert.equal(trackUpdate(deployments, live, updated, by('me')), updated);
   });
 
-  test('that change nothing leave the owners as they are', () => {
+  test('leave the managers unchanged if they change nothing', () => {
     assert.ok(deployments);
     const live = apply(undefined, web({ replicas: 2 }), 'me');
     const { managedFields: _, ...metadata } = live.metadata;
@@ -286,7 +286,7 @@ describe('field sets', () => {
     );
   });
 
-  test('survive the way through FieldsV1', () => {
+  test('survive a round trip through FieldsV1', () => {
     fc.assert(
       fc.property(rooted, (a) => {
         assert.ok(isEqual(fromFieldsV1(JSON.parse(JSON.stringify(toFieldsV1(a)))), a));
@@ -294,7 +294,7 @@ describe('field sets', () => {
     );
   });
 
-  test('atomic lists and objects are owned whole', () => {
+  test('atomic lists and objects are owned as a whole', () => {
     const object = web({ selector: { matchLabels: { a: 'b' } }, ...containers({ name: 'c', args: ['x'] }) });
     assert.deepEqual(pathsOf(fieldsOf('Deployment', object)).map(pathText).sort(), [
       '.spec.selector',
@@ -305,7 +305,7 @@ describe('field sets', () => {
   });
 });
 
-describe('the creator of an object', () => {
+describe('ownership on create', () => {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -320,7 +320,7 @@ describe('the creator of an object', () => {
     },
   };
 
-  test('owns each field, and that maps, lists and pointers exist', () => {
+  test('the creator owns each field, including maps, lists and pointer fields themselves', () => {
     const there = { '.': {} };
     const written = fieldsV1OfObject('Pod', pod, () => false);
     assert.equal(
@@ -360,7 +360,7 @@ describe('the creator of an object', () => {
     );
   });
 
-  test('gives what an update adds to the updater, with its existence, and takes what it removes from all', () => {
+  test('a later updater owns the fields that it adds, and removed fields lose all owners', () => {
     assert.ok(deployments);
     const metadata = { name: 'web', uid: '', creationTimestamp: '', resourceVersion: '' };
     const before = { ...web({ strategy: { type: 'Recreate' } }), metadata };
@@ -382,7 +382,7 @@ describe('the creator of an object', () => {
     );
   });
 
-  test('owns no status, and has no entry when nothing is left', () => {
+  test('the creator does not own the status, and gets no entry if it owns nothing', () => {
     assert.ok(deployments && configMaps);
     const metadata = { name: 'web', uid: '', creationTimestamp: '', resourceVersion: '' };
     const deployment = { metadata, status: { replicas: 1 } };

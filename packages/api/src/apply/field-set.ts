@@ -30,7 +30,7 @@ export function pathsOf(set: FieldSet): string[][] {
   return set.isMember ? [[], ...pathsBelow(set, [])] : pathsBelow(set, []);
 }
 
-/** Upstream's order: the members of a level, and then what lies below them. */
+/** Uses upstream's order: the members of one level first, then their descendants. */
 function pathsBelow({ children }: FieldSet, prefix: readonly string[]): string[][] {
   const elements = inOrder(children.keys());
   const members = elements.filter((element) => children.get(element)?.isMember === true);
@@ -90,7 +90,7 @@ export function isEqual(a: FieldSet, b: FieldSet): boolean {
   return isEmpty(difference(a, b)) && isEmpty(difference(b, a));
 }
 
-/** Converts to FieldsV1: `{"f:spec":{"f:replicas":{}}}`. A path that is a member itself and has others below contains `.`. */
+/** Converts to FieldsV1: `{"f:spec":{"f:replicas":{}}}`. A path that is a member and also has children gets the key `.`. */
 export function toFieldsV1(set: FieldSet): Record<string, unknown> {
   return fieldsV1Of(set, false);
 }
@@ -105,7 +105,7 @@ function fieldsV1Of({ children }: FieldSet, isMember: boolean): Record<string, u
   return json;
 }
 
-/** Fields by name, then list elements by the values of their keys, where 80 comes before 443. */
+/** Sorts fields by name, and list elements by their key values. Numbers are compared numerically, so 80 comes before 443. */
 export function inOrder(elements: Iterable<string>): string[] {
   const sorted = [...elements].sort();
   const last = sorted.at(-1);

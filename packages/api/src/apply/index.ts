@@ -141,7 +141,7 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
   const { apiVersion, kind, metadata } = patch;
   if (apiVersion !== resource.apiVersion || kind !== resource.kind) {
     const [version, name] = [apiVersion, kind].map((part) => (typeof part === 'string' ? part : ''));
-    // Go's text of a missing version.
+    // This is how Go prints an empty GroupVersion.
     throw errors.badRequest(`invalid object type: ${version || '/'}, Kind=${name}`);
   }
   if (
@@ -152,7 +152,7 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
     throw errors.badRequest('metadata.managedFields must be nil');
   }
   try {
-    // Who applies `paused: false` or `args: []` sets that field and owns it.
+    // Zero values are kept, because a manager that applies `paused: false` or `args: []` owns that field.
     const { object, unknown } = conform(resource.schema, patch, { keepsZeros: true });
     const twice = duplicateElement({ type: 'object', ref: resource.schema }, object);
     if (twice !== undefined) {
@@ -170,7 +170,7 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
   }
 }
 
-/** A copy without the zeros that were applied, and with the required fields. */
+/** Returns a copy with the applied zero values removed and the required fields filled in. */
 function canonical({ schema }: ServedResource, object: KubeObject): KubeObject {
   const isCustom = definitionOf(schema).conform !== undefined;
   const copy = isCustom ? { ...structuredClone(object) } : conform(schema, object).object;
@@ -181,7 +181,7 @@ function canonical({ schema }: ServedResource, object: KubeObject): KubeObject {
 function ownersOf(resource: ServedResource, live: KubeObject): Owner[] {
   const owners = readOwners(live.metadata.managedFields);
   if (owners.length > 0) return owners;
-  // As if a client had just made the whole object by an update.
+  // Treat the whole object as if one client had just written it with an update.
   const made = compare(resource.schema, {}, live).changed;
   const fields = withinReach(made, resource, '');
   const { apiVersion } = resource;

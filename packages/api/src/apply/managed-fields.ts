@@ -14,7 +14,7 @@ import {
 } from './field-set.ts';
 import type { Comparison } from './ownership.ts';
 
-/** A manager with its fields of an object. */
+/** A field manager and the fields that it owns. */
 export interface Owner {
   readonly manager: string;
   readonly operation: 'Apply' | 'Update';
@@ -27,7 +27,7 @@ export interface Owner {
 
 export type OwnerName = Pick<Owner, 'manager' | 'operation' | 'subresource' | 'apiVersion'>;
 
-/** A client that applies is the same manager in all versions of the API. One that updates is a different manager in each version. */
+/** For Apply, a manager is the same across API versions. For Update, each API version counts as a separate manager. */
 export function isSameOwner(a: OwnerName, b: OwnerName): boolean {
   return (
     a.manager === b.manager &&
@@ -78,7 +78,7 @@ export function entryWith(
   };
 }
 
-/** Managers that apply come first; the rest of the order is by time and name. */
+/** Sorts Apply entries first, then by time and manager name. */
 function inOrder(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   return entries.sort(
     (a, b) =>
@@ -105,7 +105,7 @@ export function areSoundEntries(entries: readonly ManagedFieldsEntry[] | undefin
   );
 }
 
-/** If there are more managers by update than this, the oldest are merged into one. */
+/** If there are more Update entries than this, the oldest are merged into one. */
 const UPDATERS_MAX = 10;
 const OLD_UPDATERS = 'ancient-changes';
 
@@ -145,7 +145,7 @@ function recordOwn(
   return entryOf({ ...me, time: isEmpty(changed) ? (mine?.time ?? me.time) : me.time, fields });
 }
 
-/** If there are too many managers by update, merges the oldest ones of each version. */
+/** If there are too many Update entries, merges the oldest ones of each API version. */
 function capUpdaters(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   const updaters = entries.filter(({ operation }) => operation === 'Update');
   const surplus = updaters.length - UPDATERS_MAX;

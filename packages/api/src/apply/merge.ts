@@ -18,7 +18,7 @@ function mergeAt(place: Place, live: unknown, applied: unknown): unknown {
   return assemble(place, inAppliedOrder(place, merged, [...old.keys()], [...parts.keys()]));
 }
 
-/** Fields keep their places. The elements of a list get an order that depends on both lists, as upstream has it. */
+/** Object fields keep their order. As in upstream, the order of list elements depends on both the live and the applied list. */
 function inAppliedOrder(
   place: Place,
   merged: ReadonlyMap<string, unknown>,
@@ -29,7 +29,7 @@ function inAppliedOrder(
   return mergedOrder(live, applied).map((element) => [element, merged.get(element)]);
 }
 
-/** Applied elements keep the applied order. Those that only the live list has stay behind the neighbours that they had. */
+/** Applied elements keep the applied order. Elements that are only in the live list stay after their previous neighbours. */
 function mergedOrder(live: readonly string[], applied: readonly string[]): string[] {
   const [isLive, isApplied] = [new Set(live), new Set(applied)];
   const shared = applied.filter((element) => isLive.has(element));
@@ -42,7 +42,7 @@ function mergedOrder(live: readonly string[], applied: readonly string[]): strin
       liveAt++;
       continue;
     }
-    // A shared element has its turn in the applied order.
+    // An element that is in both lists is placed according to the applied order.
     const isEarly = right !== undefined && left !== right && sharedAt < shared.length;
     if (left !== undefined && (order.has(left) || (isEarly && shared[sharedAt] !== left))) {
       liveAt++;
@@ -78,10 +78,10 @@ function pruneAt(place: Place, value: unknown, gone: FieldSet, kept: FieldSet | 
     const below = gone.children.get(element);
     const left =
       below === undefined ? part.value : pruneAt(part.place, part.value, below, kept?.children.get(element));
-    // As in upstream, a declared field that loses its last owner is removed together with the parts that never had one.
+    // As in upstream, a declared field that loses its last owner is removed, including any children that never had an owner.
     const isAbandoned = below !== undefined && part.isDeclared && !hasOwner(kept, element);
     const isEmptied = isContainer(left) && Object.keys(left).length === 0;
-    // An applied object always has a name, so its metadata is never abandoned.
+    // An applied object always has a name, so its metadata is never removed.
     if (left !== undefined && !(isAbandoned && (element !== 'f:metadata' || isEmptied)))
       entries.push([element, left]);
   }

@@ -32,7 +32,7 @@ export function fieldsOf(definitionName: string, object: object): FieldSet {
 function addFields(place: Place, value: unknown, set: FieldSet): void {
   const parts = partsOf(place, value);
   if (parts === undefined || parts.size === 0) {
-    // An empty list of named elements sets nothing.
+    // An empty associative list sets no fields.
     set.isMember = parts === undefined || !Array.isArray(value);
     return;
   }
@@ -60,7 +60,7 @@ function compareAt(place: Place, before: unknown, after: unknown, found: Compari
   const now = partsOf(place, after);
   if (old === undefined || now === undefined) {
     addWhole(place, after, found.changed, true);
-    // A value that is owned as a whole was changed and not removed, unless it had parts with owners.
+    // An atomic value counts as changed, not removed, unless the old value had separately owned parts.
     if (old !== undefined) addWhole(place, before, found.removed, true);
     return;
   }
@@ -80,8 +80,8 @@ function compareAt(place: Place, before: unknown, after: unknown, found: Compari
 }
 
 /**
- * Adds a value that only one of the objects has, with everything in it. Its existence counts as well, unless the field `isPresent` in the
- * other object too, as an empty one.
+ * Adds a value that only one of the objects has, including its children. The field itself is added too, unless `isPresent` says that the
+ * other object has it as an empty value.
  */
 function addWhole(place: Place, value: unknown, set: FieldSet, isPresent: boolean): void {
   const parts = partsOf(place, value);
@@ -90,7 +90,7 @@ function addWhole(place: Place, value: unknown, set: FieldSet, isPresent: boolea
     addWhole(part.place, part.value, childOf(set, element), isPresent && part.isAlwaysPresent);
 }
 
-/** The existence of a label or a list element is a value in itself, while a declared field only matters by its content. */
+/** A map key or list element is owned in its own right. For a declared field, only its contents are owned. */
 function addPart(element: string, part: Part, set: FieldSet): void {
   const child = childOf(set, element);
   addFields(part.place, part.value, child);
@@ -118,7 +118,7 @@ export function fieldsV1OfObject(
 
 type FieldsV1 = Record<string, unknown>;
 
-/** Undefined for a value that is owned as a whole. The existence of a value that `isPresent` in every object has no owner. */
+/** Returns undefined for an atomic value. If `isPresent` is true, the field exists in every object, so only its contents are owned. */
 function fieldsV1Of(place: Place, value: unknown, isPresent: boolean): FieldsV1 | undefined {
   const json: FieldsV1 = isPresent ? {} : { '.': {} };
   if (place.type === 'object' && isObject(value) && restOf(place) === undefined) {

@@ -1,4 +1,4 @@
-/** How server-side apply treats a value: as a whole, as separate fields, or as a list whose elements have identities. */
+/** How server-side apply treats a value: as atomic, as separate fields, or as an associative list. */
 import { must, oncePer } from '@kubelab/component-base';
 import { isAlwaysPresent } from './always-present.ts';
 import { type Definition, definitionOf, type Field, isObject } from '../schema/index.ts';
@@ -16,7 +16,7 @@ export interface Part {
   readonly place: Place;
   /** True for a declared field, false for a map's key or a list's element. */
   readonly isDeclared: boolean;
-  /** Whether the field exists in every object upstream, so that nobody owns its existence. */
+  /** Whether upstream serializes the field in every object. Only the contents of such a field have owners. */
   readonly isAlwaysPresent: boolean;
 }
 
@@ -48,7 +48,7 @@ export function restOf(place: Place): Field | undefined {
 }
 
 export interface DeclaredField {
-  /** `f:name`. */
+  /** The path element, such as `f:name`. */
   readonly element: string;
   readonly part: Omit<Part, 'value'>;
 }
@@ -93,7 +93,7 @@ function partsOfList(place: Place, value: readonly unknown[]): Parts | undefined
   return parts;
 }
 
-/** True for sets and lists of named elements. All other lists are owned as a whole. */
+/** True for sets and for lists with merge keys. All other lists are atomic. */
 export function isAssociative(place: Place): place is Field {
   return 'listType' in place && (place.listType === 'map' || place.listType === 'set');
 }

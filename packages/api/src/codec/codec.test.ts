@@ -21,7 +21,7 @@ function pod(spec: object): Uint8Array {
   return bytes({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
 }
 
-/** The message of the error. */
+/** Expects `run` to throw an API error, and returns its message. */
 function refusal(run: () => unknown, code = 400): string {
   let message = '';
   assert.throws(run, (error) => {
@@ -33,7 +33,7 @@ function refusal(run: () => unknown, code = 400): string {
   return message;
 }
 
-describe('protobuf bodies, as kubectl 1.33 sent them', () => {
+describe('protobuf bodies recorded from kubectl 1.33', () => {
   const file = new URL('testdata/kubectl-1.33.json', import.meta.url);
   const recorded = JSON.parse(readFileSync(file, 'utf8')) as Record<string, { hex: string; object: object }>;
   for (const [name, { hex, object }] of Object.entries(recorded)) {
@@ -45,7 +45,7 @@ describe('protobuf bodies, as kubectl 1.33 sent them', () => {
       assert.deepEqual(decoded, { object, unknown: [] });
     });
 
-    test(`refuses ${name} cut short, and never crashes on damage`, () => {
+    test(`rejects a truncated ${name}, and never crashes on corrupted bytes`, () => {
       const body = Uint8Array.from(Buffer.from(hex, 'hex'));
       fc.assert(
         fc.property(fc.nat(body.length - 1), fc.nat(255), (at, byte) => {
@@ -64,7 +64,7 @@ describe('protobuf bodies, as kubectl 1.33 sent them', () => {
 });
 
 describe('JSON bodies', () => {
-  test('come back with type first, zeros dropped, quantities and times canonical', () => {
+  test('are decoded with the type first, zero values dropped, and canonical quantities and times', () => {
     const { object, unknown } = decodeObject(
       bytes({
         metadata: { name: 'p', creationTimestamp: null, labels: {} },
@@ -99,7 +99,7 @@ describe('JSON bodies', () => {
     );
   });
 
-  test('API-2 decoding what was decoded changes nothing', () => {
+  test('API-2 decoding is idempotent', () => {
     const leaf = fc.oneof(fc.string(), fc.integer(), fc.boolean(), fc.constant(null));
     const anyJson = fc.object({ maxDepth: 4, values: [leaf] });
     const container = fc.record({
@@ -116,7 +116,7 @@ describe('JSON bodies', () => {
     );
   });
 
-  test('fill in the type of the path when they do not say it', () => {
+  test('take a missing apiVersion and kind from the request path', () => {
     const into = kindFor('apps/v1', 'Deployment');
     const { object } = decodeObject(bytes({ metadata: { name: 'web' } }), undefined, { into });
     assert.deepEqual([object.apiVersion, object.kind], ['apps/v1', 'Deployment']);
@@ -131,7 +131,7 @@ describe('JSON bodies', () => {
     assert.ok(!JSON.stringify(object).includes('imagee'));
   });
 
-  test('report fields given twice', () => {
+  test('report duplicate fields', () => {
     const text =
       '{"apiVersion":"v1","kind":"Pod","spec":{"containers":[{"name":"a"},{"name":"b","name":"c"}]},"spec":{}}';
     assert.deepEqual(decodeObject(bytes(text), undefined).unknown, [
@@ -140,7 +140,7 @@ describe('JSON bodies', () => {
     ]);
   });
 
-  test('API-1 a key __proto__ is dropped wherever it stands', () => {
+  test('API-1 a __proto__ key is dropped at any depth', () => {
     const text = `{"apiVersion":"apps/v1","kind":"ControllerRevision","__proto__":{"a":1},
       "metadata":{"name":"r","labels":{"__proto__":"x","b":"y"}},"data":{"deep":[{"__proto__":{"polluted":true}}]}}`;
     const { object, unknown } = decodeObject(bytes(text), undefined);
@@ -156,7 +156,7 @@ describe('JSON bodies', () => {
       'Pod in version "v1" cannot be handled as a Pod: json: cannot unmarshal string into Go struct field Pod.spec of type v1.PodSpec',
     ],
     [
-      'a number for a string, deep down',
+      'a number for a deeply nested string',
       pod({ containers: [{ name: 'c', image: 5 }] }),
       'Pod in version "v1" cannot be handled as a Pod: json: cannot unmarshal number into Go struct field Container.spec.containers.image of type string',
     ],
@@ -181,21 +181,21 @@ describe('JSON bodies', () => {
       'no kind "Foo" is registered for version "v1"',
     ],
     [
-      'no JSON at all',
+      'invalid JSON',
       bytes('{"kind":'),
       /^the object provided is unrecognized \(must be of type object\): couldn't get version\/kind; json parse error: .* \(\{"kind":\)$/,
     ],
-    ['nesting without end', bytes('['.repeat(100_000)), /exceeded max depth/],
+    ['excessive nesting', bytes('['.repeat(100_000)), /exceeded max depth/],
   ];
   for (const [name, body, message] of refused) {
-    test(`refuse ${name}`, () => {
+    test(`reject ${name}`, () => {
       const actual = refusal(() => decodeObject(body, undefined));
       if (typeof message === 'string') assert.equal(actual, message);
       else assert.match(actual, message);
     });
   }
 
-  test('refuse another kind or version than the path names', () => {
+  test('are rejected if their kind or version differs from the request path', () => {
     const into = kindFor('apps/v1', 'Deployment');
     assert.match(
       refusal(() => decodeObject(pod({}), undefined, { into })),
@@ -210,7 +210,7 @@ describe('JSON bodies', () => {
     );
   });
 
-  test('refuse a content type that is none of ours with 415', () => {
+  test('are rejected with 415 if the content type is unsupported', () => {
     assert.match(
       refusal(() => decodeObject(pod({}), 'text/html'), 415),
       /application\/json, application\/yaml/,
@@ -219,7 +219,7 @@ describe('JSON bodies', () => {
 });
 
 describe('YAML bodies', () => {
-  test('are read as Kubernetes reads them', () => {
+  test('are parsed with the same rules as in Kubernetes', () => {
     const text =
       'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\nimmutable: yes\ndata:\n  when: "2024-01-01"\n';
     assert.deepEqual(decodeObject(bytes(text), 'application/yaml').object, {
@@ -242,7 +242,7 @@ describe('YAML bodies', () => {
     });
   });
 
-  test('do not explode by aliases', () => {
+  test('are rejected if their aliases expand too far', () => {
     const levels = Array.from({ length: 9 }, (_, i) => `a${i + 1}: &a${i + 1} [${`*a${i},`.repeat(9)}]`);
     const text = `a0: &a0 [x]\n${levels.join('\n')}\n`;
     assert.match(
@@ -252,7 +252,7 @@ describe('YAML bodies', () => {
   });
 });
 
-test('every JSON value is parsed as JSON.parse parses it, with no duplicates seen where there are none', () => {
+test('any JSON value is parsed like JSON.parse does, without false reports of duplicate keys', () => {
   fc.assert(
     fc.property(fc.json(), (text) => {
       const { value, duplicates } = parseJson(text);
@@ -280,14 +280,14 @@ describe('decodeAs', () => {
     });
   });
 
-  test('reads a body that does not say what it is', () => {
+  test('reads a body without apiVersion and kind', () => {
     const { object } = decodeAs<object>('Eviction', bytes({ metadata: { name: 'p' } }), undefined);
     assert.deepEqual(object, { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'p' } });
   });
 });
 
-describe('API-5 what a kind requires is there after decoding, empty if need be', () => {
-  test('metadata and spec, down to the template of a workload', () => {
+describe('API-5 decoding adds missing required fields with empty values', () => {
+  test("adds metadata and spec, including those of a workload's template", () => {
     const { object } = decodeObject(bytes({ apiVersion: 'apps/v1', kind: 'Deployment' }), undefined);
     assert.deepEqual(object, {
       apiVersion: 'apps/v1',
@@ -297,7 +297,7 @@ describe('API-5 what a kind requires is there after decoding, empty if need be',
     });
   });
 
-  test('names and lists of elements', () => {
+  test('adds required fields inside list elements', () => {
     const { object } = decodeObject(pod({ containers: [{}], volumes: [{ secret: {} }] }), undefined);
     assert.deepEqual(object, {
       apiVersion: 'v1',
@@ -307,7 +307,7 @@ describe('API-5 what a kind requires is there after decoding, empty if need be',
     });
   });
 
-  test('but no selector, whose absence means something', () => {
+  test('does not add a selector, because a missing one differs from an empty one', () => {
     const { object } = decodeObject(
       bytes({ apiVersion: 'apps/v1', kind: 'ReplicaSet', spec: {} }),
       undefined,
@@ -316,14 +316,14 @@ describe('API-5 what a kind requires is there after decoding, empty if need be',
   });
 });
 
-describe('YAML as people save it', () => {
+describe('YAML text encodings', () => {
   const text = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\ndata: {a: größer}\n';
   const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
   const bodies: [string, Uint8Array][] = [
     ['UTF-8', Buffer.from(text)],
     ['UTF-8 with a byte-order mark and CRLF', Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`)],
-    ['UTF-16, little end first', utf16],
-    ['UTF-16, big end first', Buffer.from(utf16).swap16()],
+    ['UTF-16 little-endian', utf16],
+    ['UTF-16 big-endian', Buffer.from(utf16).swap16()],
   ];
   for (const [name, body] of bodies) {
     test(`is read from ${name}`, () => {
@@ -332,7 +332,7 @@ describe('YAML as people save it', () => {
     });
   }
 
-  test('is refused in another encoding, by line', () => {
+  test('rejects other encodings and reports the line', () => {
     assert.throws(
       () => decodeObject(Buffer.from(text, 'latin1'), 'application/yaml'),
       /yaml: line 4: the text is not UTF-8/,
@@ -340,7 +340,7 @@ describe('YAML as people save it', () => {
   });
 });
 
-test('YAML that nests too deep is refused at once, and one with many keys is read in linear time', () => {
+test('deeply nested YAML is rejected quickly, and YAML with many keys is parsed in linear time', () => {
   for (const opening of ['[', '{a: ', '- ', '? '])
     assert.throws(() => parseYaml(opening.repeat(300_000)), /yaml: exceeded max depth of 500/);
   const keys = Array.from({ length: 20_000 }, (_, i) => `k${i}: 1`);

@@ -42,7 +42,7 @@ export function encodeProtobufItem(definitionName: string, object: object): Buff
   return written((writer) => writeValue(writer, ITEMS_FIELD, definitionName, object));
 }
 
-/** The message in the result of `encodeProtobufItem`. */
+/** Strips the tag and length from the result of `encodeProtobufItem`. */
 export function messageOfItem(item: Buffer): Buffer {
   let at = 1;
   while ((item[at] ?? 0) > 0x7f) at++;
@@ -57,7 +57,7 @@ export function encodeProtobufList(metadata: object, items: readonly Uint8Array[
   });
 }
 
-/** The beginning of a list's complete body. The rest is its items, one after the other. */
+/** Encodes the start of a list body. Appending the items to it gives the complete body. */
 export function protobufListHead(type: Type, metadata: object, items: readonly Uint8Array[]): Buffer {
   const itemsLength = items.reduce((length, item) => length + item.length, 0);
   return written((writer) => {
@@ -74,7 +74,7 @@ export function protobufBody(type: Type, message: Uint8Array): Buffer {
   });
 }
 
-/** Writes all that precedes the message of a body. */
+/** Writes the envelope bytes that precede the message. */
 function writeEnvelope(writer: ProtobufWriter, { apiVersion, kind }: Type, messageLength: number): void {
   writer.varint(messageLength);
   writeTag(writer, 2, LENGTH_DELIMITED);

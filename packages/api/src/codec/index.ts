@@ -25,7 +25,7 @@ const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf';
 export const BODY_TYPES: readonly string[] = [JSON_TYPE, YAML_TYPE, PROTOBUF_TYPE];
 
 export interface DecodeOptions {
-  /** The kind that the request's path requires. Without it, the body's own apiVersion and kind count. */
+  /** The kind that the request's path requires. If unset, the apiVersion and kind of the body are used. */
   readonly into?: ServedResource | undefined;
 }
 
@@ -44,7 +44,7 @@ export function decodeObject(
 }
 
 /**
- * Decodes a body that is of another kind than the path's resource: `DeleteOptions`, `Eviction`, `Binding`, `TokenRequest`, `Scale`, the
+ * Decodes a body that has a different kind from the path's resource: `DeleteOptions`, `Eviction`, `Binding`, `TokenRequest`, `Scale`, the
  * reviews. `definitionName` is a name in the schema table. Its apiVersion is not checked, because clients send that of the path's group.
  */
 export function decodeAs<T = KubeObject>(
@@ -67,13 +67,13 @@ export function conformObject(resource: ServedResource, value: unknown): Decoded
   return { object: typed(object, resource) as Decoded['object'], unknown };
 }
 
-/** A body of any format, of which only the apiVersion and kind were read. */
+/** A request body in any format, with only its apiVersion and kind read so far. */
 interface ParsedBody {
   readonly apiVersion: string;
   readonly kind: string;
   /** Adds the messages about duplicate fields to those about unknown ones. */
   withDuplicates(unknown: string[]): string[];
-  /** The value in the form of JSON. Some formats need the definition for that. */
+  /** Returns the value as parsed JSON. Protobuf needs the name of the definition to do so. */
   value(definitionName: string): unknown;
 }
 

@@ -10,7 +10,7 @@ const DUPLICATES_MAX = 100;
 
 export interface Parsed {
   readonly value: unknown;
-  /** `duplicate field "spec.replicas"`. */
+  /** Messages such as `duplicate field "spec.replicas"`. */
   readonly duplicates: string[];
 }
 
@@ -84,7 +84,7 @@ function duplicateFields(text: string): string[] {
   return [...new Set(repeated.map(({ path }) => `duplicate field "${path}"`))].slice(0, DUPLICATES_MAX);
 }
 
-/** Messages about duplicate and unknown fields in the order of these fields in the JSON text. */
+/** Sorts messages about duplicate and unknown fields by the position of the field in the JSON text. */
 export function inTextOrder(text: string, messages: readonly string[]): string[] {
   const left = new Set(messages);
   const ordered: string[] = [];
@@ -95,7 +95,7 @@ export function inTextOrder(text: string, messages: readonly string[]): string[]
   return [...ordered, ...left];
 }
 
-/** Visits all keys of valid JSON text again. */
+/** Yields every key in the text, which must be valid JSON. */
 function* fieldsIn(text: string): Generator<{ readonly path: string; readonly isRepeated: boolean }> {
   const levels: Level[] = [];
   let lastString = '';

@@ -62,7 +62,7 @@ export function readMessage(bytes: Uint8Array, onField: (number: number, value: 
   }
 }
 
-/** This many groups of seven bits fit exactly into a double. */
+/** A varint of up to this many bytes fits into a double without losing precision. */
 const EXACT_BYTES = 7;
 
 function wideVarint(bytes: Uint8Array): number {

@@ -14,12 +14,12 @@ export interface ProtobufMessage {
   readonly byNumber: ReadonlyMap<number, ProtobufField>;
   /** In descending order, because encoders write from the end. */
   readonly descending: readonly ProtobufField[];
-  /** If set, the message is only this list in JSON. */
+  /** If set, the JSON form of the message is just this list. */
   readonly list: ProtobufField | undefined;
 }
 
 type Row = Readonly<Record<string, readonly [name: string, type: string, label?: 'repeated' | 'map']>>;
-// The rows are tuples, but JSON modules have the type of arrays.
+// TypeScript types the rows of a JSON module as arrays, but they are tuples.
 const table = rows as unknown as Readonly<Record<string, Row>>;
 const built = new Map<string, ProtobufMessage>();
 

@@ -1,4 +1,4 @@
-/** Messages that are a scalar, free-form JSON, or one of several forms in JSON. */
+/** Messages with a special JSON form: a scalar, free-form JSON, or a union. */
 import { parseJson } from './json.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -6,7 +6,7 @@ type Fields = Readonly<Record<string, unknown>>;
 interface ValueForm {
   /** Returns undefined if there is no value. */
   fromMessage(fields: Fields): unknown;
-  /** Fields of bytes may be given without encoding. */
+  /** A `bytes` field in the result may be a plain string. */
   toMessage(value: unknown): Fields;
 }
 

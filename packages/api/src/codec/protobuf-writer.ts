@@ -23,7 +23,7 @@ export class ProtobufWriter {
     this.#at = this.#buffer.length;
   }
 
-  /** A copy of the written bytes. It has memory of its own, because a cache that kept a part of Node's pool would keep all of it. */
+  /** Returns a copy of the written bytes. It does not use Node's buffer pool, because a cached slice would keep the whole pool alive. */
   bytes(): Buffer {
     const copy = Buffer.allocUnsafeSlow(this.length);
     this.#buffer.copy(copy, 0, this.#at);
@@ -66,7 +66,7 @@ export class ProtobufWriter {
   }
 }
 
-/** For shorter texts, a loop is faster than a call to Node's native code. */
+/** For shorter strings, a loop is faster than a call into Node's native code. */
 const SHORT_TEXT = 24;
 
 function isAscii(text: string): boolean {

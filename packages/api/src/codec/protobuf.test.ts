@@ -34,9 +34,9 @@ function decoded(resource: ServedResource, random: (below: number) => number): K
   }
 }
 
-describe('protobuf and JSON say the same', () => {
-  test('of any object of any kind', () => {
-    // Random schemas have text where a schema, a boolean or a list is required. The test below uses valid ones.
+describe('protobuf and JSON encode the same content', () => {
+  test('for random objects of every kind', () => {
+    // Generated CRDs have strings where a schema, boolean or list is required, so the next test covers CRDs with valid ones.
     const kinds = everyResource.filter(({ kind }) => kind !== 'CustomResourceDefinition');
     let objectCount = 0;
     fc.assert(
@@ -44,7 +44,7 @@ describe('protobuf and JSON say the same', () => {
         const object = decoded(resource, randomFrom(seed));
         if (object === undefined) return;
         objectCount += 1;
-        // The message of a claim template does not contain its type, as in upstream.
+        // As in upstream, the protobuf form of a claim template has no apiVersion or kind.
         for (const claim of (object as StatefulSet).spec?.volumeClaimTemplates ?? []) {
           delete claim.kind;
           delete claim.apiVersion;
@@ -58,7 +58,7 @@ describe('protobuf and JSON say the same', () => {
     assert.ok(objectCount > 150, `only ${objectCount} objects were sound`);
   });
 
-  test('of a definition with schemas in every form', () => {
+  test('for a CRD with every form of schema', () => {
     const resource = everyResource.find(({ kind }) => kind === 'CustomResourceDefinition');
     assert.ok(resource !== undefined);
     const openAPIV3Schema = {
@@ -82,7 +82,7 @@ describe('protobuf and JSON say the same', () => {
   });
 });
 
-test('every field of every definition has a number', () => {
+test('every field of every definition has a protobuf field number', () => {
   const nameOfFields = (message: string): string[] =>
     (protobufMessage(message)?.descending ?? []).flatMap(({ name, type }) =>
       name === '' ? nameOfFields(type) : [name],
@@ -96,7 +96,7 @@ test('every field of every definition has a number', () => {
   }
 });
 
-test('every list is written alike: its metadata, then its items', () => {
+test('all list kinds use the same field numbers for metadata and items', () => {
   for (const name of messageNames.filter((each) => /^[A-Z]\w+[a-z]List$/.test(each))) {
     if (!definitionOf(name).fields.has('items')) continue;
     const fields = protobufMessage(name)?.descending.map(({ number, name: json }) => [number, json]);
@@ -108,7 +108,7 @@ test('every list is written alike: its metadata, then its items', () => {
   }
 });
 
-test('a list that is joined from its head and its items is the list encoded at once', () => {
+test('a list assembled from its head and items equals the list encoded in one step', () => {
   const type = { apiVersion: 'v1', kind: 'PodList' };
   const metadata = { resourceVersion: '7' };
   fc.assert(
@@ -131,7 +131,7 @@ test('a list that is joined from its head and its items is the list encoded at o
   );
 });
 
-test('integers, texts and times keep their value at the ends of their range', () => {
+test('integers, strings and times round-trip at the limits of their range', () => {
   const numbers = [0, 1, 127, 128, 2 ** 28 - 1, 2 ** 31, 2 ** 49, Number.MAX_SAFE_INTEGER, -1, -(2 ** 31)];
   for (const generation of numbers) {
     const bytes = encodeProtobuf('ObjectMeta', { generation });
@@ -143,7 +143,7 @@ test('integers, texts and times keep their value at the ends of their range', ()
   assert.deepEqual(decodeProtobuf('LeaseSpec', encodeProtobuf('LeaseSpec', spec)), spec);
 });
 
-test('bytes that make no sense are refused, never a crash', () => {
+test('random bytes are rejected without a crash', () => {
   const kinds = everyResource.filter(({ isStored }) => isStored);
   fc.assert(
     fc.property(

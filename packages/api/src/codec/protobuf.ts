@@ -41,7 +41,7 @@ export function readEnvelope(body: Uint8Array): Envelope {
   return { apiVersion, kind, raw };
 }
 
-/** Decodes a message of this definition to the form of JSON. Throws DecodeError. */
+/** Decodes a message of this definition to its JSON form. Throws DecodeError. */
 export function decodeProtobuf(definitionName: string, raw: Uint8Array): Record<string, unknown> {
   if (!hasProtobuf(definitionName)) {
     throw new DecodeError(`object ${definitionName} does not implement the protobuf marshalling interface`);
@@ -49,7 +49,9 @@ export function decodeProtobuf(definitionName: string, raw: Uint8Array): Record<
   return decodeFields(definitionName, raw, 0) as Record<string, unknown>;
 }
 
-/** Decodes a complete body by the type that it names; undefined for a type without a message. Throws DecodeError. */
+/**
+ * Decodes a complete body as the type named in its envelope. Returns undefined if that type has no protobuf message. Throws DecodeError.
+ */
 export function objectOfProtobuf(body: Uint8Array): object | undefined {
   const { apiVersion, kind, raw } = readEnvelope(body);
   const name = definitionNameFor(apiVersion, kind);

@@ -3,7 +3,7 @@ import { textEncodingOf } from '@kubelab/component-base/text';
 import { DecodeError } from '../schema/decode-error.ts';
 
 /**
- * Decodes YAML in UTF-8 or UTF-16, with or without a byte-order mark. Text in any other encoding is refused, because it would be stored
+ * Decodes YAML in UTF-8 or UTF-16, with or without a byte-order mark. Text in any other encoding is rejected, because it would be stored
  * garbled if it were read as UTF-8. Throws DecodeError.
  */
 export function decodeYamlText(body: Uint8Array): string {
@@ -11,7 +11,7 @@ export function decodeYamlText(body: Uint8Array): string {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(body);
   } catch {
-    const line = lineOfFault(body, encoding);
+    const line = lineOfError(body, encoding);
     throw new DecodeError(
       `error converting YAML to JSON: yaml: line ${line}: the text is not ${encoding.toUpperCase()}`,
     );
@@ -19,7 +19,7 @@ export function decodeYamlText(body: Uint8Array): string {
 }
 
 /** The decoder does not report the position of the error, but a replacement character shows it. */
-function lineOfFault(body: Uint8Array, encoding: string): number {
+function lineOfError(body: Uint8Array, encoding: string): number {
   const text = new TextDecoder(encoding).decode(body);
   return text.slice(0, Math.max(0, text.indexOf('\ufffd'))).split('\n').length;
 }

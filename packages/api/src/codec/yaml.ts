@@ -11,7 +11,7 @@ import { NESTING_MAX, type Parsed } from './json.ts';
 /** Protects against documents that become huge when their aliases are expanded. */
 const ALIASES_MAX = 100;
 
-/** One for the process, as the module that it holds is. */
+/** Process-wide, because it only caches a loaded module. */
 let library: typeof Yaml | undefined;
 
 /** Loaded with the first YAML body, because most servers never get one. */
@@ -24,7 +24,7 @@ export function yaml(): typeof Yaml {
 export function parseYaml(text: string): Parsed {
   const { Composer, LineCounter } = yaml();
   const lines = new LineCounter();
-  // The library would compare each key with all others of its map.
+  // The library's own check for duplicate keys takes quadratic time, so it is turned off.
   const options = {
     version: '1.1',
     customTags: withoutTimes,
@@ -32,7 +32,7 @@ export function parseYaml(text: string): Parsed {
     uniqueKeys: false,
   } as const;
   const [document] = new Composer(options).compose(tokensOf(text, lines), true, text.length);
-  assert(document !== undefined, 'the composer was asked to give a document in any case');
+  assert(document !== undefined, 'the YAML composer always returns a document');
   const [error] = document.errors;
   if (error !== undefined) {
     const { line, col } = lines.linePos(error.pos[0]);
@@ -47,8 +47,8 @@ export function parseYaml(text: string): Parsed {
 }
 
 /**
- * The syntax tree's tokens. Nesting is limited while they are read, because the library takes minutes for a large body that only opens
- * brackets.
+ * Yields the syntax tree's tokens. Nesting is limited at this stage, because the library takes minutes to parse a large body that consists
+ * of opening brackets.
  */
 function* tokensOf(text: string, lines: Yaml.LineCounter): Generator<Yaml.CST.Token> {
   const { Lexer, Parser } = yaml();

@@ -50,7 +50,7 @@ describe('discoverResources', () => {
     ]);
   });
 
-  it('accepts an empty version, and rejects without the list of groups', async () => {
+  it('accepts a version without resources, and rejects if the group list cannot be read', async () => {
     const empty = { resources: null };
     const { failures } = await discoverFrom({
       '/apis/a.io/v2': empty,

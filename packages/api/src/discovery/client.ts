@@ -18,11 +18,11 @@ export interface DiscoveryFailure {
 }
 
 export interface DiscoveredResources {
-  /** Each resource once, in the best version that serves it. The core group comes first, then the server's order of groups. */
+  /** Each resource once, in its most preferred version. The core group comes first, then the other groups in the server's order. */
   readonly resources: readonly DiscoveredResource[];
-  /** Each resource in every version that serves it, in the same order, with better versions first. */
+  /** Each resource in every version that serves it, in the same order, with preferred versions first. */
   readonly allVersions: readonly DiscoveredResource[];
-  /** The resources of these group versions are unknown, not absent. */
+  /** Group versions that could not be read. They may still have resources. */
   readonly failures: readonly DiscoveryFailure[];
 }
 

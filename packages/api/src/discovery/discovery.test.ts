@@ -32,7 +32,7 @@ function entriesOf(base: 'core' | 'apis'): Entry[] {
 }
 
 describe('aggregated discovery', () => {
-  test('core has no name, and says of pods all that kubectl needs', () => {
+  test('the core group has no name, and describes pods with everything that kubectl needs', () => {
     const core = aggregatedDiscovery('core', 'v2beta1') as Discovery;
     assert.equal(core.apiVersion, 'apidiscovery.k8s.io/v2beta1');
     assert.deepEqual(
@@ -58,7 +58,7 @@ describe('aggregated discovery', () => {
     );
   });
 
-  test('kubectl get all means upstream’s ten kinds', () => {
+  test('the category all has the same ten resources as upstream', () => {
     const all = [...entriesOf('core'), ...entriesOf('apis')].filter((e) => e.categories?.includes('all'));
     assert.deepEqual(all.map((e) => e.resource).sort(), [
       'cronjobs',
@@ -80,13 +80,13 @@ describe('aggregated discovery', () => {
   });
 });
 
-test('the version to prefer comes first', () => {
+test('the preferred version comes first', () => {
   const versions = ['v1alpha1', 'foo1', 'v1', 'v10', 'v2beta1', 'v11alpha2', 'v2', 'v3beta1', 'v1beta2'];
   const inOrder = ['v10', 'v2', 'v1', 'v3beta1', 'v2beta1', 'v1beta2', 'v11alpha2', 'v1alpha1', 'foo1'];
   assert.deepEqual(versions.sort(compareVersions), inOrder);
 });
 
-describe('the older lists', () => {
+describe('legacy discovery', () => {
   test('groups come in upstream’s order, with a preferred version', () => {
     const { groups } = apiGroupList() as { groups: { name: string; preferredVersion: object }[] };
     assert.deepEqual(groups[0], {
@@ -97,7 +97,7 @@ describe('the older lists', () => {
     assert.equal(new Set(groups.map((g) => g.name)).size, groups.length);
   });
 
-  test('a group answers for itself, and an unknown one does not', () => {
+  test('returns a document for a known group, and none for an unknown one', () => {
     assert.deepEqual(apiGroup('policy'), {
       kind: 'APIGroup',
       apiVersion: 'v1',
@@ -109,7 +109,7 @@ describe('the older lists', () => {
     assert.equal(apiResourceList('policy/v1beta1'), undefined);
   });
 
-  test('v1 lists pods/eviction with its own group, which drain looks for', () => {
+  test('v1 lists pods/eviction with its own group, which kubectl drain needs', () => {
     const { resources: rows } = apiResourceList('v1') as { resources: { name: string }[] };
     assert.deepEqual(
       rows.find((r) => r.name === 'pods/eviction'),
@@ -127,7 +127,7 @@ describe('the older lists', () => {
   });
 });
 
-test('the storage version hash is that of the version in which objects are stored', () => {
+test('the storage version hash is computed from the storage version', () => {
   const hashOf = (resource: ServedResource): string | undefined => {
     const { resources: rows } = apiResourceList(resource.apiVersion, [resource]) as {
       resources: { storageVersionHash?: string }[];
@@ -166,7 +166,7 @@ describe('the scheme', () => {
     [['rbac.authorization.k8s.io', 'v1', 'clusterroles'], undefined, 'b', '/registry/clusterroles/b'],
   ];
   for (const [gvr, namespace, name, key] of keys) {
-    test(`keeps ${gvr[2]} under upstream's key ${key}`, () => {
+    test(`stores ${gvr[2]} under upstream's key ${key}`, () => {
       const resource = findResource(...gvr);
       assert.ok(resource);
       assert.equal(storageKey(resource, namespace, name), key);

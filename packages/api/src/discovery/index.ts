@@ -20,7 +20,7 @@ export interface APIVersions {
   serverAddressByClientCIDRs: { clientCIDR: string; serverAddress: string }[];
 }
 
-/** The answer to `GET /api`. `serverAddress` is the `host:port` at which clients reach the server. */
+/** The response to `GET /api`. `serverAddress` is the `host:port` at which clients reach the server. */
 export function apiVersions(serverAddress: string): APIVersions {
   return {
     kind: 'APIVersions',
@@ -29,18 +29,18 @@ export function apiVersions(serverAddress: string): APIVersions {
   };
 }
 
-/** The answer to `GET /apis`. */
+/** The response to `GET /apis`. */
 export function apiGroupList(served: Served = resources): object {
   return { kind: 'APIGroupList', apiVersion: 'v1', groups: groupsOf(served).map(groupEntry) };
 }
 
-/** The answer to `GET /apis/<group>`; undefined if no resource of the group is served. */
+/** The response to `GET /apis/<group>`; undefined if no resource of the group is served. */
 export function apiGroup(name: string, served: Served = resources): object | undefined {
   const group = groupsOf(served).find((g) => g.name === name);
   return group === undefined ? undefined : { kind: 'APIGroup', apiVersion: 'v1', ...groupEntry(group) };
 }
 
-/** The answer to `GET /api/v1` or `GET /apis/<group>/<version>`; undefined if no resource of it is served. */
+/** The response to `GET /api/v1` or `GET /apis/<group>/<version>`; undefined if no resource of it is served. */
 export function apiResourceList(apiVersion: string, served: Served = resources): object | undefined {
   const listed = served.filter((r) => r.apiVersion === apiVersion);
   if (listed.length === 0) return undefined;
@@ -55,7 +55,7 @@ export function apiResourceList(apiVersion: string, served: Served = resources):
   };
 }
 
-/** The answer to `GET /api` (`core`) or `GET /apis` (`apis`) as one APIGroupDiscoveryList. */
+/** The response to `GET /api` (`core`) or `GET /apis` (`apis`) as one APIGroupDiscoveryList. */
 export function aggregatedDiscovery(
   base: 'core' | 'apis',
   version: 'v2' | 'v2beta1',

@@ -28,7 +28,7 @@ const GROUP_PRIORITIES: Readonly<Record<string, number>> = {
 };
 const CUSTOM_GROUP_PRIORITY = 1000;
 
-/** The `groupPriorityMinimum` of a group that this server answers. */
+/** The `groupPriorityMinimum` of a group that this server serves itself. */
 export function groupPriority(group: string): number {
   return GROUP_PRIORITIES[group] ?? CUSTOM_GROUP_PRIORITY;
 }

@@ -36,7 +36,7 @@ export function lacksCniPlugin(
   return status === 'False' && message.startsWith('container runtime network not ready: NetworkReady=false');
 }
 
-/** The `lastTransitionTime` of a condition that follows `old`. `nowText` is in RFC 3339 format. */
+/** Returns the `lastTransitionTime` for a condition that replaces `old`. `nowText` is in RFC 3339 format. */
 export function transitionTime(
   old: Omit<ConditionLike, 'type'> | undefined,
   status: string,

@@ -10,14 +10,14 @@ const cases: readonly (readonly [
   want: readonly string[],
 ])[] = [
   [
-    'a start with a step goes on to the end',
+    'a start value with a step runs to the maximum',
     '0/20 * * * *',
     'Etc/UTC',
     '2026-01-01T10:50:00Z',
     ['2026-01-01T11:00:00Z', '2026-01-01T11:20:00Z', '2026-01-01T11:40:00Z', '2026-01-01T12:00:00Z'],
   ],
   [
-    'every so often, from the last time on',
+    '@every counts from the previous time',
     '@every 1h30m',
     'Etc/UTC',
     '2026-01-01T10:50:07Z',
@@ -32,27 +32,33 @@ const cases: readonly (readonly [
   ],
   ['a rare day', '0 0 29 2 *', 'Etc/UTC', '2026-01-01T00:00:00Z', ['2028-02-29T00:00:00Z']],
   [
-    'the hour that spring skips has no times',
+    'an hour skipped by daylight saving time has no runs',
     '30 2 * * *',
     'Europe/Berlin',
     '2026-03-28T00:00:00Z',
     ['2026-03-28T01:30:00Z', '2026-03-30T00:30:00Z'],
   ],
   [
-    'the hour that autumn repeats has them twice',
+    'an hour repeated by daylight saving time runs twice',
     '30 2 * * *',
     'Europe/Berlin',
     '2026-10-24T12:00:00Z',
     ['2026-10-25T00:30:00Z', '2026-10-25T01:30:00Z', '2026-10-26T01:30:00Z'],
   ],
   [
-    'midnight in a zone that is behind',
+    'midnight in a zone behind UTC',
     '@daily',
     'America/New_York',
     '2026-01-01T04:00:00Z',
     ['2026-01-01T05:00:00Z', '2026-01-02T05:00:00Z'],
   ],
-  ['a zone of half an hour', '0 9 * * *', 'Asia/Kolkata', '2026-01-01T00:00:00Z', ['2026-01-01T03:30:00Z']],
+  [
+    'a zone with a half-hour offset',
+    '0 9 * * *',
+    'Asia/Kolkata',
+    '2026-01-01T00:00:00Z',
+    ['2026-01-01T03:30:00Z'],
+  ],
 ];
 for (const [what, text, zone, after, want] of cases) {
   test(`schedule times: ${what}`, () => {
@@ -65,6 +71,6 @@ for (const [what, text, zone, after, want] of cases) {
   });
 }
 
-test('a date that never comes has no next time', () => {
+test('a schedule for an impossible date has no next time', () => {
   assert.equal(parseCron('0 0 31 2 *').next(0), undefined);
 });

@@ -129,15 +129,15 @@ interface Fields {
 }
 
 /**
- * Days are found by the calendar, but hours and minutes in real time. An hour that the time zone skips in spring therefore has no scheduled
- * times, and one that is repeated in autumn has them twice.
+ * Days advance by calendar date, but hours and minutes advance in elapsed time. So an hour that daylight saving time skips has no scheduled
+ * times, and a repeated hour has them twice.
  */
 function fieldSchedule(fields: Fields, offsetMs: (ms: number) => number): CronSchedule {
   const { minutes, hours, days, months, weekdays } = fields;
   const isDay = (day: Date): boolean => {
     const isDate = days.allowed.has(day.getUTCDate());
     const isWeekday = weekdays.allowed.has(day.getUTCDay());
-    // If both are restricted, one of them has to match.
+    // If both the day of the month and the day of the week are restricted, either one may match.
     return days.isStar || weekdays.isStar ? isDate && isWeekday : isDate || isWeekday;
   };
   /** The time at which a calendar day begins. */

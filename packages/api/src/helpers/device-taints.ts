@@ -1,7 +1,10 @@
 import type { DeviceTaint, DeviceTaintRule } from '../generated/kinds.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 
-/** The taints that an administrator's rules put on a device. A rule without a selector is for none, one with an empty selector for all. */
+/**
+ * Returns the taints that DeviceTaintRules add to a device. A rule without a selector matches no device, and a rule with an empty selector
+ * matches all devices.
+ */
 export function taintsByRules(
   rules: readonly DeepReadonly<DeviceTaintRule>[],
   place: { readonly driver: string; readonly pool: string; readonly device: string },

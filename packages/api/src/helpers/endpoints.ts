@@ -1,4 +1,4 @@
-/** Which endpoints of a Service get traffic. It imports nothing, so that the page can load it as `@kubelab/api/endpoints`. */
+/** Which endpoints of a Service get traffic. It imports nothing, so that the dashboard can load it as `@kubelab/api/endpoints`. */
 
 /** The label by which an EndpointSlice names its Service. */
 export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';

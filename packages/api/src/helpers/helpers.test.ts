@@ -16,17 +16,17 @@ const container = (cpu?: string, more: Partial<Container> = {}): Container => ({
 });
 const pod = (spec: Partial<PodSpec>) => ({ spec: { containers: [], ...spec } });
 
-test('RES-1 a request covers the peak of running and of starting', () => {
+test("RES-1 a pod's request covers its peak during both initialization and running", () => {
   const sidecar = container('200m', { restartPolicy: 'Always' });
   const cases: [name: string, spec: Partial<PodSpec>, cpuMillis: number][] = [
     ['containers add up', { containers: [container('100m'), container('1')] }, 1100],
     [
-      'a big init container raises',
+      'a big init container raises the request',
       { containers: [container('100m')], initContainers: [container('2')] },
       2000,
     ],
     ['a small one does not', { containers: [container('3')], initContainers: [container('2')] }, 3000],
-    ['sidecars run beside', { containers: [container('100m')], initContainers: [sidecar] }, 300],
+    ['sidecars add to the containers', { containers: [container('100m')], initContainers: [sidecar] }, 300],
     [
       'init after a sidecar',
       { containers: [container('100m')], initContainers: [sidecar, container('1')] },
@@ -44,7 +44,7 @@ test('RES-1 a request covers the peak of running and of starting', () => {
   assert.equal(podLimits(pod({ containers: [container('1')], overhead: { cpu: '1' } })).cpu, undefined);
 });
 
-test('QoS follows requests and limits of cpu and memory', () => {
+test('the QoS class depends on the cpu and memory requests and limits', () => {
   const full = { limits: { cpu: '1', memory: '1Gi' }, requests: { cpu: '1000m', memory: '1024Mi' } };
   const cases: [resources: Container['resources'][], want: string][] = [
     [[undefined], 'BestEffort'],
@@ -75,7 +75,7 @@ test('hashes do not depend on key order, and change with the collision count', (
   assert.match(hashOf({ a: 1 }), /^[bcdfghjklmnpqrstvwxz2456789]+$/);
 });
 
-test('semantic equality ignores what is absent in one way or another', () => {
+test('semantic equality treats undefined, null and empty lists as missing', () => {
   assert.equal(semanticEqual({ a: undefined, b: [] }, {}), true);
   assert.equal(semanticEqual({ a: {} }, {}), false);
   assert.equal(semanticEqual({ a: 0 }, {}), false);
@@ -85,20 +85,20 @@ test('semantic equality ignores what is absent in one way or another', () => {
   assert.equal(semanticEqual({ a: [1] }, { a: [2] }), false);
 });
 
-test('percentages scale and round as asked', () => {
+test('percentages are scaled, and rounded up or down as requested', () => {
   assert.equal(scaledValue('25%', 10, 'up'), 3);
   assert.equal(scaledValue('25%', 10, 'down'), 2);
   assert.equal(scaledValue(7, 10, 'up'), 7);
   assert.equal(scaledValue('many', 10, 'up'), undefined);
 });
 
-test('keys join and split namespace and name', () => {
+test('object keys are built from, and split into, namespace and name', () => {
   assert.equal(objectKey({ metadata: { name: 'a', namespace: 'b' } }), 'b/a');
   assert.deepEqual(splitKey('b/a'), { namespace: 'b', name: 'a' });
   assert.deepEqual(splitKey('a'), { namespace: undefined, name: 'a' });
 });
 
-test('a boolean of a query is false only when absent, 0 or false in any case', () => {
+test('a boolean query parameter is false only if it is absent, 0, or false in any letter case', () => {
   const cases: [string | null, boolean][] = [
     [null, false],
     ['0', false],

@@ -5,7 +5,7 @@ import { hostPortsClash, hostPortsOf } from './host-ports.ts';
 const container = (port: object) => ({ name: 'a', ports: [{ containerPort: 80, ...port }] });
 const taking = (port: object) => hostPortsOf({ spec: { containers: [container(port)] } });
 
-test('host ports clash on the same protocol and overlapping addresses only', () => {
+test('host ports conflict only if the protocol matches and the addresses overlap', () => {
   const taken = taking({ hostPort: 80, hostIP: '10.0.0.1' });
   assert.equal(hostPortsClash(taking({ hostPort: 80, hostIP: '10.0.0.1', protocol: 'TCP' }), taken), true);
   assert.equal(hostPortsClash(taking({ hostPort: 80, hostIP: '' }), taken), true);
@@ -16,7 +16,7 @@ test('host ports clash on the same protocol and overlapping addresses only', () 
   assert.equal(hostPortsClash(taking({}), taking({})), false);
 });
 
-test('a sidecar holds its host port, and an init container that ends does not', () => {
+test('the host ports of sidecars count, but those of regular init containers do not', () => {
   const initContainers = [
     container({ hostPort: 1 }),
     { ...container({ hostPort: 2 }), restartPolicy: 'Always' },

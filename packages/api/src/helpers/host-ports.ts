@@ -1,4 +1,4 @@
-/** The ports of its node that a pod takes, and when two pods cannot share a node because of them. */
+/** The host ports that a pod uses, and conflicts between the host ports of two pods. */
 import type { Pod } from '../generated/kinds.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 
@@ -10,7 +10,9 @@ export interface HostPort {
 
 const ANY_IP = '0.0.0.0';
 
-/** Host ports of containers and sidecars. With the host's network, the API has set each container port as a host port. */
+/**
+ * Returns the host ports of containers and sidecars. For hostNetwork pods, defaulting has already copied each containerPort to hostPort.
+ */
 export function hostPortsOf({ spec }: DeepReadonly<Pick<Pod, 'spec'>>): HostPort[] {
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   return [...spec.containers, ...sidecars]

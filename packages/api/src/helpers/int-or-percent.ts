@@ -1,8 +1,8 @@
 /** Handles values such as `maxSurge: 25%`. */
 
 /**
- * The number that an int-or-percent value means for a given `total`. Percentages are rounded up or down as requested. Undefined if the text
- * is not a percentage.
+ * Resolves an int-or-percent value against `total`, rounding up or down as requested. Returns undefined for a string that is not a
+ * percentage.
  */
 export function scaledValue(
   value: number | string,

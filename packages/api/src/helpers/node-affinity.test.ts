@@ -18,7 +18,7 @@ const CASES: readonly (readonly [string, NodeSelectorTerm[], boolean])[] = [
   ['a field selects by name', [named('a')], true],
   ['an empty term matches nothing', [{}], false],
   ['a term with an unknown operator matches nothing', [label('disk', 'Like', 'ssd')], false],
-  ['an unknown operator spoils only its own term', [label('disk', 'constructor'), named('a')], true],
+  ['an unknown operator affects only its own term', [label('disk', 'constructor'), named('a')], true],
 ];
 
 for (const [title, terms, matches] of CASES)
@@ -26,7 +26,7 @@ for (const [title, terms, matches] of CASES)
     assert.equal(nodeAffinityMatches({ spec: { affinity: affinity(...terms) } }, node), matches);
   });
 
-test('nodeSelector must hold as well as the affinity, and a pod with neither fits everywhere', () => {
+test('both nodeSelector and node affinity must match, and a pod with neither matches every node', () => {
   const pod = (disk: string) => ({ spec: { nodeSelector: { disk }, affinity: affinity(named('a')) } });
   assert.equal(nodeAffinityMatches(pod('ssd'), node), true);
   assert.equal(nodeAffinityMatches(pod('hdd'), node), false);

@@ -1,4 +1,6 @@
-/** Which nodes a pod, a volume or a device asks for. The scheduler, the kubelet and the DaemonSet controller must agree on this. */
+/**
+ * Node affinity of pods, volumes and devices. It is shared by the scheduler, the kubelet and the DaemonSet controller, which must agree.
+ */
 import type { NodeSelector, NodeSelectorTerm, PodSpec } from '../generated/kinds.ts';
 import {
   hasKnownOperators,
@@ -29,7 +31,7 @@ export function nodeSelectorMatcher(selector: DeepReadonly<NodeSelector>): NodeM
   return (node) => terms.some((matches) => matches(node));
 }
 
-/** Combines nodeSelector and required node affinity, for asking about many nodes; undefined if the pod has neither. */
+/** Combines nodeSelector and required node affinity into one reusable matcher. Returns undefined if the pod has neither. */
 export function requiredNodeAffinity({ spec: { nodeSelector, affinity } }: PodLike): NodeMatcher | undefined {
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (nodeSelector === undefined && required === undefined) return undefined;

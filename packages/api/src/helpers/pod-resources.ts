@@ -43,7 +43,7 @@ export function quantityOf(resource: string, amount: number): string {
   return binary.length <= decimal.length ? binary : decimal;
 }
 
-/** RES-1, plus the runtime's overhead. Resources of the pod as a whole replace the sum. */
+/** The peak request (RES-1) plus the pod overhead. Pod-level resources take precedence over the sum of the containers. */
 export function podRequests(pod: PodLike): ResourceAmounts {
   return podTotals(pod, 'requests');
 }

@@ -1,4 +1,3 @@
-/** Frequently used functions about pods. */
 import type { Pod } from '../generated/types.ts';
 import { getCondition, isConditionTrue, type WithConditions } from './conditions.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
@@ -11,12 +10,12 @@ export function isTerminating(object: {
   return (object.metadata.deletionTimestamp ?? null) !== null;
 }
 
-/** Whether its containers have ended for good. */
+/** Whether the pod has succeeded or failed. */
 export function isPodTerminal(pod: AnyPod): boolean {
   return pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
 }
 
-/** Whether the pod counts for its controller: it has neither ended nor is being deleted. */
+/** Whether the pod counts as a replica: it is neither terminal nor being deleted. */
 export function isPodActive(pod: AnyPod): boolean {
   return !isPodTerminal(pod) && !isTerminating(pod);
 }
@@ -39,12 +38,12 @@ export function isSidecar(container: { readonly restartPolicy?: string | undefin
   return container.restartPolicy === 'Always';
 }
 
-/** The scheduler's name in pods that represent a lab's members. No scheduler has this name. */
+/** The `schedulerName` of pods that represent the lab's own processes. No real scheduler has this name. */
 export const MEMBERS_SCHEDULER = 'kubelab-members';
 
 /**
- * Whether the pod represents a process of the lab, such as an API server or a node's kube-proxy. It has no containers. What keeps the
- * process running also writes the pod's status, so kubelets and controllers leave the pod alone.
+ * Whether the pod represents a process of the lab, such as an API server or a node's kube-proxy. It runs no containers. The supervisor of
+ * that process writes the pod's status, so kubelets and controllers ignore the pod.
  */
 export function isMemberPod(pod: {
   readonly spec?: { readonly schedulerName?: string | undefined } | undefined;

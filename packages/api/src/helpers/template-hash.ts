@@ -14,8 +14,8 @@ export function fnv1a32(bytes: Uint8Array, seed = FNV_OFFSET): number {
 }
 
 /**
- * Hashes a JSON value, independent of the order of keys. `collisionCount` changes the hash of the same template, by which a Deployment
- * avoids the name of an existing ReplicaSet. A count of 0 is the same as none.
+ * Hashes a JSON value, ignoring the order of keys. A Deployment increments `collisionCount` to get a different hash for the same template
+ * when the ReplicaSet name is taken. A count of 0 is the same as no count.
  */
 export function hashOf(template: unknown, collisionCount = 0): string {
   const salt = collisionCount === 0 ? '' : `#${collisionCount}`;

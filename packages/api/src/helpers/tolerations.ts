@@ -1,4 +1,4 @@
-/** Which taints of a node or a device a toleration covers. */
+/** Matches tolerations against the taints of nodes and devices. */
 import type { Taint, Toleration } from '../generated/kinds.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 

@@ -14,7 +14,7 @@ const claim = (storage: string, ...accessModes: string[]): PersistentVolumeClaim
   spec: { accessModes, resources: { requests: { storage } } },
 });
 
-test('a claim leaves volumes that can do more to others, and then takes the smallest', () => {
+test('a claim prefers the volume with the fewest access modes, and then the smallest', () => {
   const [once, readers, all] = ['ReadWriteOnce', 'ReadOnlyMany', 'ReadWriteMany'];
   const volumes = [
     volume('nfs-1', '1Gi', once, readers, all),

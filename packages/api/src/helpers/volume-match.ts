@@ -15,7 +15,7 @@ export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 /** The provisioner of classes whose volumes are created manually by an administrator. */
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
-/** The name of a VolumeAttachment, from which the attach-detach controller, the driver and the kubelet all find the same object. */
+/** The name of a VolumeAttachment. The attach-detach controller, the driver and the kubelet each compute it to find the same object. */
 export function attachmentName(driver: string, volumeHandle: string, node: string): string {
   return `csi-${createHash('sha256').update(`${volumeHandle}${driver}${node}`).digest('hex')}`;
 }
@@ -57,15 +57,15 @@ export function volumeMismatch(volume: AnyVolume, claim: AnyClaim): string | und
 export interface MatchOptions {
   /** Whether the volume is accessible from the pod's node. Default: all volumes are. */
   readonly isReachable?: (volume: AnyVolume) => boolean;
-  /** Only consider volumes that name the claim; others have to wait for its first pod. */
+  /** Only consider volumes that are pre-bound to the claim. Binding any other volume has to wait for the claim's first pod. */
   readonly onlyReserved?: boolean;
   /** Whether the volume was just assigned to another claim. */
   readonly isTaken?: (volume: AnyVolume) => boolean;
 }
 
 /**
- * The volume that is reserved for the claim, or else a suitable free one: with the fewest access modes, so that one that can do more stays
- * free, and of these the smallest.
+ * Returns the volume that is reserved for the claim, or else a suitable free one. It prefers the fewest access modes, which keeps more
+ * versatile volumes free, and then the smallest size.
  */
 export function findVolume(
   claim: AnyClaim,

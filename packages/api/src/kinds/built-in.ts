@@ -1,4 +1,4 @@
-/** The list of the built-in kinds. `index.ts` does not compile if one is missing, or has the rules of another. */
+/** The list of the built-in kinds. `index.ts` does not compile if one is missing, or has the wrong rules. */
 export { mutatingPolicyRules as MutatingAdmissionPolicy } from './admissionregistration/mutating-admission-policy.ts';
 export { mutatingWebhookRules as MutatingWebhookConfiguration } from './admissionregistration/mutating-webhook-configuration.ts';
 export {

@@ -1,6 +1,6 @@
 /**
- * Clients select objects by their fields, and the controller of quotas counts them. They should not load every rule of every kind for
- * that, so a kind keeps these two rules in small files, `fields.ts` and `quota.ts`, which are listed here.
+ * Clients need field selectors, and the quota controller needs quota rules, but neither should load all rules of all kinds. So each kind
+ * keeps these two rules in separate files, `fields.ts` and `quota.ts`, which are listed here.
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import * as kinds from '../generated/kinds.ts';
@@ -50,7 +50,7 @@ const CLIENT_RULES = new Map([
   of(kinds.Service, { fields: serviceFields, quota: serviceQuota }),
 ]);
 
-/** As `rulesOf`, for the two rules that clients use too. */
+/** Like `rulesOf`, but returns only the field and quota rules. */
 export function clientRulesOf(rt: NamedResource & WithRules): ClientRules {
   return rt.rules ?? CLIENT_RULES.get(qualifiedResource(rt)) ?? {};
 }

@@ -55,7 +55,7 @@ const stored = {
   },
 } as unknown as KubeObject;
 
-test('an autoscaler shows its CPU target in autoscaling/v1, and comes back whole', () => {
+test('an autoscaler shows its CPU target in autoscaling/v1, and round-trips without loss', () => {
   const old = autoscalers.fromStored(stored) as KubeObject & { spec: object; status: object };
   assert.deepEqual(old.spec, {
     scaleTargetRef,
@@ -72,7 +72,7 @@ test('an autoscaler shows its CPU target in autoscaling/v1, and comes back whole
   assert.deepEqual(plain(autoscalers.toStored(plain(old) as KubeObject)), plain(stored));
 });
 
-test('annotations that are no JSON do not hurt an autoscaler', () => {
+test('autoscaler annotations with invalid JSON are ignored', () => {
   const annotations = {
     'autoscaling.alpha.kubernetes.io/metrics': '{',
     'autoscaling.alpha.kubernetes.io/behavior': '7',
@@ -86,7 +86,7 @@ test('annotations that are no JSON do not hurt an autoscaler', () => {
   assert.deepEqual(made.spec, { maxReplicas: 1, scaleTargetRef });
 });
 
-test('an event has the newer names in events.k8s.io/v1, and comes back whole', () => {
+test('an event uses the new field names in events.k8s.io/v1, and round-trips without loss', () => {
   const core = {
     kind: 'Event',
     apiVersion: 'v1',

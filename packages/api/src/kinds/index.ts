@@ -7,7 +7,7 @@ import { areReleased, fromReleased } from './released-rules.ts';
 
 type Kinds = typeof kinds;
 
-/** All kinds of the published API. Further versions, which have names like `ResourceV1beta1DeviceClass`, share the rules of their kind. */
+/** All kinds of the published API. Other versions, with names like `ResourceV1beta1DeviceClass`, share the rules of their kind. */
 type BuiltInKind = Exclude<keyof Kinds, `${string}V${number}${string}`> | 'EventsV1Event';
 
 const TYPES: Readonly<Record<BuiltInKind, NamedResource>> = kinds;
@@ -20,7 +20,7 @@ const BY_RESOURCE = new Map(
   ]),
 );
 
-/** The rules that the resource brings, or else those of the built-in kind of its name. An unknown resource has none. */
+/** Returns the resource's own rules, or else those of the built-in kind with that name. An unknown resource has no rules. */
 export function rulesOf(rt: NamedResource & WithRules): KindRules {
   if (rt.rules === undefined) return BY_RESOURCE.get(qualifiedResource(rt)) ?? {};
   return areReleased(rt.rules) ? fromReleased(rt.rules) : rt.rules;

@@ -19,7 +19,7 @@ const rules: ReleasedRules = {
 };
 const things = { group: 'example.com', resource: 'things', namespaced: false, hasStatus: true, rules };
 
-test('rules in the form of commit f39ed481 replace the common steps, for subresources too', () => {
+test('rules in the deprecated form replace the common steps, also for subresources', () => {
   const [created, updated, reported] = [thing(), thing(), thing()];
   server.prepareForCreate(things, created);
   server.prepareForUpdate(things, updated, created);
@@ -37,7 +37,7 @@ test('rules in the form of commit f39ed481 replace the common steps, for subreso
   assert.ok(fieldNamesOf(things).has('spec.colour'));
 });
 
-test('a resource without rules, as in commits 944ecd7 and f39ed481, has those of its kind', () => {
+test('a resource without its own rules uses those of the built-in kind', () => {
   const pods = must(server.findResource('', 'v1', 'pods'));
   const { rules: _rules, ...rest } = pods;
   const bare = rest as server.ServedResource;

@@ -1,4 +1,4 @@
-/** Accepts a custom resource's rules as commit f39ed481 took them, when each rule replaced the common step instead of adding to it. */
+/** Supports the deprecated form of a custom resource's rules, in which each rule replaces the common step instead of adding to it. */
 import type { KindRules } from '../kind-rules.ts';
 import type { KubeObject } from '../meta.ts';
 import { finalizerWarnings } from './shared/metadata.ts';
@@ -9,7 +9,7 @@ export interface ReleasedRules extends KindRules {
   prepareForUpdate?(object: KubeObject, old: KubeObject, subresource?: string): void;
 }
 
-/** `hasMergeKeys` was required then, and now it only accompanies `isCustom`. */
+/** Detects the deprecated form, which sets `hasMergeKeys` but not `isCustom`. */
 export function areReleased(rules: KindRules): rules is ReleasedRules {
   return rules.hasMergeKeys !== undefined && rules.isCustom === undefined;
 }

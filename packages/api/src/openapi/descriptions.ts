@@ -1,6 +1,6 @@
 /**
  * The descriptions for `kubectl explain`. They are upstream's texts, so they are not part of this repository. They are read from the doc
- * comments of the npm package `kubernetes-types`, for each document anew and without keeping them in memory.
+ * comments of the npm package `kubernetes-types`, again for each document, so that they do not stay in memory.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -124,7 +124,7 @@ export function commentsIn(source: string): Map<string, string> {
   return comments;
 }
 
-/** How the sentences begin that call a field alpha or beta, or ask for its gate. They were only true of the package's older version. */
+/** The openings of sentences that call a field alpha or beta, or mention its feature gate. They are outdated, so they are removed. */
 const STAGE_PHRASES = [
   /This (field +|value )?is (an? )?(alpha|beta)\b/,
   /To use this field, you must enable/,

@@ -1,7 +1,7 @@
 /**
- * OpenAPI documents. v3 has an index and one document for each group version; v2 is a single document. Servers write them as bytes and in
- * steps (`writeOpenapiV3`, `writeOpenapiV2`); the functions that return values are for code that reads them. The index only needs the
- * hashes of the documents, which are derived from the schema table.
+ * OpenAPI documents. v3 has an index and one document for each group version; v2 is a single document. Servers write them incrementally as
+ * bytes (`writeOpenapiV3`, `writeOpenapiV2`). The functions that return objects are for code that reads the documents. The index only needs
+ * the documents' hashes, which are derived from the schema table.
  */
 import { createHash } from 'node:crypto';
 import table from '../generated/schema.json' with { type: 'json' };
@@ -22,7 +22,7 @@ export { encodeDocumentV2, V2_PROTOBUF } from './v2-protobuf.ts';
 
 /** The version of the API description from which the table was generated. */
 const API_VERSION = 'v1.36.0';
-/** To be increased when the documents change although the table does not. */
+/** Increase this whenever the documents change without a change to the schema table. */
 const FORMAT = 5;
 
 type Served = readonly ServedResource[];
@@ -32,7 +32,7 @@ export interface OpenapiIndex {
 }
 
 /**
- * The answer to `GET /openapi/v3`. Keys are `api/v1` or `apis/apps/v1`. A changed hash tells clients that their cached document is
+ * The response to `GET /openapi/v3`. Keys are `api/v1` or `apis/apps/v1`. A changed hash tells clients that their cached document is
  * outdated.
  */
 export function openapiV3Index(served: Served = resources): OpenapiIndex {
@@ -58,7 +58,7 @@ function sha512(text: string): string {
   return createHash('sha512').update(text).digest('hex').toUpperCase();
 }
 
-/** The answer to `GET /openapi/v3/<path>`; undefined if there is no such document. Blocks for about 20 ms. */
+/** The response to `GET /openapi/v3/<path>`; undefined if there is no such document. Blocks for about 20 ms. */
 export function openapiV3(path: string, served: Served = resources): Json | undefined {
   const under = servedUnder(path, served);
   if (under.length === 0) return undefined;
@@ -70,7 +70,7 @@ export function openapiV3(path: string, served: Served = resources): Json | unde
   };
 }
 
-/** The same in pieces of JSON text, one for each step: see `writeDocument`. */
+/** Like `openapiV3`, but writes JSON text incrementally. See `writeDocument`. */
 export function writeOpenapiV3(
   path: string,
   served: Served = resources,
@@ -79,13 +79,13 @@ export function writeOpenapiV3(
   return under.length === 0 ? undefined : writeDocument('v3-json', API_VERSION, under, namesOf(under));
 }
 
-/** The answer to `GET /openapi/v2`. Blocks for about 100 ms, and longer with many custom resources. */
+/** The response to `GET /openapi/v2`. Blocks for about 100 ms, and longer with many custom resources. */
 export function openapiV2(served: Served = resources): Json {
   const all = [...documentsOf(served).values()].flat();
   return documentV2(pathsFor(all), namesOf(all), API_VERSION, readDescriptions());
 }
 
-/** The same in pieces of JSON text or protobuf, one for each step: see `writeDocument`. */
+/** Like `openapiV2`, but writes JSON text or protobuf incrementally. See `writeDocument`. */
 export function writeOpenapiV2(
   form: 'json' | 'protobuf',
   served: Served = resources,

@@ -23,7 +23,7 @@ const documents = Object.keys(index.paths).map(
 );
 
 describe('the OpenAPI v3 index', () => {
-  test('names every served group version once, with a hash that stays the same', () => {
+  test('lists every served group version once, with a stable hash', () => {
     const want = new Set(resources.map((r) => (r.group === '' ? 'api/v1' : `apis/${r.apiVersion}`)));
     assert.deepEqual(new Set(Object.keys(index.paths)), want);
     for (const [path, { serverRelativeURL }] of Object.entries(index.paths)) {
@@ -33,14 +33,14 @@ describe('the OpenAPI v3 index', () => {
     assert.equal(new Set(Object.values(index.paths).map((p) => p.serverRelativeURL)).size, want.size);
   });
 
-  test('there is no document of what is not served', () => {
+  test('has no document for a group version that is not served', () => {
     assert.equal(openapiV3('apis/apps/v1beta1'), undefined);
   });
 });
 
 describe('an OpenAPI v3 document', () => {
   for (const [path, document] of documents) {
-    test(`${path} refers to nothing that it does not define`, () => {
+    test(`${path} defines everything that it references`, () => {
       for (const [, target = ''] of JSON.stringify(document).matchAll(
         /"\$ref":"#\/components\/schemas\/([^"]+)"/g,
       )) {
@@ -48,7 +48,7 @@ describe('an OpenAPI v3 document', () => {
       }
     });
 
-    test(`${path} tells kubectl that every kind that can be patched is validated by the server`, () => {
+    test(`${path} advertises server-side field validation for every kind that can be patched`, () => {
       const operations = Object.values(document.paths).flatMap((item) => item['patch'] ?? []);
       const patched = operations.filter((operation) => operation['x-kubernetes-action'] === 'patch');
       for (const operation of patched) {
@@ -81,7 +81,7 @@ describe('an OpenAPI v3 document', () => {
     });
   }
 
-  test('carries what explain prints', () => {
+  test('contains the descriptions for kubectl explain', () => {
     const [, core] = documents.find(([path]) => path === 'api/v1') ?? [];
     const pod = core?.components.schemas['io.k8s.api.core.v1.Pod'];
     assert.deepEqual(pod?.['x-kubernetes-group-version-kind'], [{ group: '', version: 'v1', kind: 'Pod' }]);
@@ -94,7 +94,7 @@ describe('an OpenAPI v3 document', () => {
   });
 });
 
-test('doc comments are found by interface and field, several lines and quoted names included', () => {
+test('doc comments are found by interface and field, including multi-line comments and quoted names', () => {
   const source = `/** A thing. */
 export interface Thing {
     /** One line. */
@@ -123,7 +123,7 @@ export type Other = string;
   });
 });
 
-test('fields and the elements of lists have their enums, and no description tells a stage that has passed', () => {
+test('fields and list elements have enums, and descriptions do not mention outdated feature stages', () => {
   const schemas = schemasFor(['Service', 'PersistentVolume', 'Job'], readDescriptions());
   const fieldOf = (definition: string, name: string) =>
     (schemas[`io.k8s.api.${definition}`] as { properties: Record<string, Record<string, unknown>> })
@@ -143,7 +143,7 @@ test('fields and the elements of lists have their enums, and no description tell
   assert.doesNotMatch(text, /alpha|by default/);
 });
 
-test('no document has an empty list or map, which Go clients drop when they write it again', () => {
+test('no document has an empty list or map, which Go clients would drop when re-encoding it', () => {
   const empty: string[] = [];
   const note = (key: string, value: unknown) => {
     if (typeof value === 'object' && value !== null && Object.keys(value).length === 0) empty.push(key);

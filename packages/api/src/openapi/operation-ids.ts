@@ -1,4 +1,4 @@
-/** The names of operations, from which client generators make the names of methods: `listCoreV1NamespacedPod`. */
+/** Operation IDs, such as `listCoreV1NamespacedPod`. Client generators use them as method names. */
 import type { ServedResource } from '../scheme.ts';
 
 export interface OperationName {

@@ -74,7 +74,7 @@ interface Action {
   /** The first word of the operation's name. */
   readonly verb: string;
   readonly query: Readonly<Record<string, string>>;
-  /** The responses beside 200 that contain the object. */
+  /** Status codes other than 200 whose responses contain the object. */
   readonly codes?: Readonly<Record<string, string>>;
 }
 

@@ -33,7 +33,7 @@ export function remoteDocumentOf(value: unknown, prefix: string): RemoteDocument
   return { paths: selected, definitions: Object.fromEntries(used) };
 }
 
-/** Parameters that several operations share are written where they are used. */
+/** Inlines references to shared parameters. */
 function pathItemOf(item: Json, shared: Json): PathItemV2 {
   const parametersOf = (list: unknown): ParameterV2[] =>
     ((list ?? []) as (ParameterV2 & { readonly $ref?: string })[])
@@ -51,8 +51,8 @@ function pathItemOf(item: Json, shared: Json): PathItemV2 {
 }
 
 /**
- * The document with definitions renamed that differ from those of the same name in `known`; equal ones are left out. `known` returns
- * undefined for a free name.
+ * Resolves name conflicts with the definitions in `known`: a different definition is renamed, and an identical one is omitted. `known`
+ * returns undefined for an unused name.
  */
 export function withoutConflicts(
   { paths, definitions }: RemoteDocument,
@@ -75,7 +75,7 @@ export function withoutConflicts(
   return { paths: renamed(paths), definitions: renamed(Object.fromEntries(added)) };
 }
 
-/** Servers register common types, such as options, for their own groups. */
+/** Ignores the group, version and kind, because each server registers common types, such as options, under its own groups. */
 function isSame(a: Json, b: Json): boolean {
   return isDeepStrictEqual({ ...a, [KIND]: undefined }, { ...b, [KIND]: undefined });
 }

@@ -41,7 +41,7 @@ const ID_OF_SCALAR: Readonly<Record<string, string>> = {
   time: `${META}.Time`,
 };
 
-/** Fields whose types have names of their own, although they are handled like other types. */
+/** Fields whose types have their own names in OpenAPI, although the schema table treats them as generic types. */
 const ID_OF_FIELD: Readonly<Record<string, string>> = {
   [`${META}.ManagedFieldsEntry.fieldsV1`]: `${META}.FieldsV1`,
   [`${EXTENSIONS}.JSONSchemaProps.additionalItems`]: `${EXTENSIONS}.JSONSchemaPropsOrBool`,
@@ -152,7 +152,7 @@ function objectSchema(definition: Definition, descriptions: Descriptions): Json 
   };
 }
 
-/** The values of a list or map are those of its elements. */
+/** For a list or map, the enum applies to its elements. */
 function withEnum(type: Json, values: readonly string[] | undefined): Json {
   if (values === undefined) return type;
   const inner = ['items', 'additionalProperties'].find((key) => key in type);

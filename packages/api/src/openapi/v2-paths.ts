@@ -42,7 +42,7 @@ interface ParameterV3 {
 }
 
 /** `inV2` converts a schema including its references. */
-export function turnPaths(paths: Json, inV2: (schema: Json) => Json): Record<string, PathItemV2> {
+export function convertPathsToV2(paths: Json, inV2: (schema: Json) => Json): Record<string, PathItemV2> {
   const turned = Object.entries(paths).map(([path, item]): [string, PathItemV2] => {
     const { parameters, ...operations } = item as Json & { parameters?: readonly ParameterV3[] };
     const entries = Object.entries(operations).map(([method, operation]) => [

@@ -15,7 +15,7 @@ interface Schema {
 const document = openapiV2() as { swagger: string; definitions: Record<string, Schema> };
 
 describe('the OpenAPI v2 document', () => {
-  test('defines all that it refers to and has nothing that only v3 knows', () => {
+  test('defines everything that it references, and has no v3-only keywords', () => {
     const text = JSON.stringify(document);
     for (const [, target = ''] of text.matchAll(/"\$ref":"#\/definitions\/([^"]+)"/g)) {
       assert.ok(target in document.definitions, target);
@@ -23,7 +23,7 @@ describe('the OpenAPI v2 document', () => {
     assert.doesNotMatch(text, /"(oneOf|allOf)":\[|#\/components/);
   });
 
-  test('has descriptions beside bare references, and quantities as strings', () => {
+  test('has descriptions next to plain references, and quantities as strings', () => {
     const spec = document.definitions['io.k8s.api.core.v1.Pod']?.properties?.['spec'];
     assert.equal(spec?.$ref, '#/definitions/io.k8s.api.core.v1.PodSpec');
     assert.ok('description' in spec);
@@ -31,7 +31,7 @@ describe('the OpenAPI v2 document', () => {
     assert.equal(type, 'string');
   });
 
-  test('tells which operations take a dry run, as kubectl 1.20 reads it', () => {
+  test('lists the dryRun parameter where kubectl 1.20 looks for it', () => {
     const { root } = protobuf.parse(`syntax = "proto3";
       message Any { string yaml = 2; }
       message NamedAny { string name = 1; Any value = 2; }
@@ -59,7 +59,7 @@ describe('the OpenAPI v2 document', () => {
     assert.equal(kind?.value.yaml, '{"group":"apps","version":"v1","kind":"Deployment"}');
   });
 
-  test('is read back from protobuf by what gnostic calls its fields', () => {
+  test("can be decoded from protobuf with gnostic's field names", () => {
     const { root } = protobuf.parse(`syntax = "proto3";
       message Any { string yaml = 2; }
       message NamedAny { string name = 1; Any value = 2; }
@@ -126,7 +126,7 @@ describe('the OpenAPI v2 document', () => {
   });
 });
 
-test('a schema loses what kubectl cannot read in version 2, and nothing else', () => {
+test('converting a schema to v2 removes only what kubectl cannot read', () => {
   const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true, properties: { a: {} } };
   const schema = {
     type: 'object',
@@ -158,7 +158,7 @@ function result(steps: Generator<void, Buffer[]> | undefined): Buffer {
   }
 }
 
-test('what is written piece by piece is the document, the second time too', () => {
+test('incremental writing produces the complete document, also from cached pieces', () => {
   for (const _ of ['new pieces', 'kept pieces']) {
     assert.ok(result(writeOpenapiV2('json')).equals(Buffer.from(JSON.stringify(document))));
     assert.ok(result(writeOpenapiV2('protobuf')).equals(encodeDocumentV2(document)));

@@ -1,11 +1,11 @@
 /**
  * OpenAPI v2: a single document for everything. kubectl uses it for checks that the server cannot do: a `List` in a file, and kinds that
- * are not served. Older versions also look in it whether `dryRun` is supported.
+ * are not served. Older versions also use it to check whether `dryRun` is supported.
  */
 import type { Descriptions } from './descriptions.ts';
 import { type Json, schemasFor } from './schemas.ts';
 import { SHARED_PARAMETERS, withSharedParameters } from './v2-parameters.ts';
-import { type PathItemV2, turnPaths } from './v2-paths.ts';
+import { type PathItemV2, convertPathsToV2 } from './v2-paths.ts';
 
 /** `swagger: "2.0"`. `names` are the definitions to which operations refer. */
 export function documentV2(
@@ -28,7 +28,7 @@ export function documentV2(
 }
 
 export function pathsInV2(paths: Json): Record<string, PathItemV2> {
-  return withSharedParameters(turnPaths(paths, inV2));
+  return withSharedParameters(convertPathsToV2(paths, inV2));
 }
 
 /** `schema` is the v3 schema with this name. */
@@ -48,11 +48,11 @@ const PRESERVES = 'x-kubernetes-preserve-unknown-fields';
 const KIND = 'x-kubernetes-group-version-kind';
 const V3_REF = '#/components/schemas/';
 
-/** Alternatives between schemas do not exist in v2, except for the reference that v3 wraps in one of them. */
+/** v2 does not support these keywords. Only the `$ref` that v3 wraps in `allOf` is kept. */
 const COMBINED = new Set(['allOf', 'anyOf', 'oneOf']);
 const LEFT_OUT = new Set(['default', 'not']);
 
-/** References have another form, and descriptions may be beside them. */
+/** Converts a schema to v2, where references have a different prefix and may have a description next to them. */
 function inV2(schema: Json): Json {
   const entries = Object.entries(withoutOpenParts(schema)).flatMap(([key, inner]): [string, unknown][] => {
     if (LEFT_OUT.has(key)) return [];
@@ -72,13 +72,13 @@ function inV2(schema: Json): Json {
 }
 
 /**
- * kubectl does not support fields or items of values that may be null or have additional properties, nor arrays without items. Such a value
- * has no type, so that kubectl accepts everything in it.
+ * kubectl does not support nested schemas on values that are nullable or have additional properties, nor arrays without items. Such values
+ * get no type, so that kubectl accepts anything in them.
  */
 function withoutOpenParts(schema: Json): Json {
   if (schema['nullable'] !== true && schema[PRESERVES] !== true) return withoutNullableRequired(schema);
   const { nullable, properties: _properties, items: _items, type, ...rest } = schema;
-  // The fields that make it an object are left out too.
+  // For an embedded resource, the required fields are removed too.
   if (schema['x-kubernetes-embedded-resource'] === true) delete rest['required'];
   const isTyped = nullable !== true && type !== undefined && type !== 'array' && type !== 'object';
   return isTyped ? { type, ...rest } : rest;

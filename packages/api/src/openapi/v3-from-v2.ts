@@ -3,7 +3,7 @@ import { type RemoteDocument, withRefs } from './remote.ts';
 import type { Json } from './schemas.ts';
 import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';
 
-/** Members of a parameter that are not a part of its schema. */
+/** Properties of a v2 parameter that do not move into its v3 schema. */
 const OUTSIDE_SCHEMA = new Set(['name', 'in', 'required', 'description', 'allowEmptyValue']);
 
 /** The document of one group version. */

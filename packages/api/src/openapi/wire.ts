@@ -19,12 +19,12 @@ export function flag(field: number, value: boolean | undefined): Fields {
   return value === true ? { field, value } : [];
 }
 
-/** A member of a map, which these messages have as a list of names with values. */
+/** A map entry. These messages represent maps as lists of name-value pairs. */
 export function named(field: number, name: string, ...value: Fields[]): Fields {
   return message(field, text(1, name), message(2, value));
 }
 
-/** The members `x-...` of an object. Their values are YAML, of which JSON is a part. */
+/** Encodes the `x-...` extensions of an object. Their values must be YAML, and JSON is valid YAML. */
 export function extensions(field: number, object: object): Fields[] {
   return Object.entries(object)
     .filter(([key]) => key.startsWith('x-'))

@@ -17,7 +17,7 @@ import { joinDocumentV2, pathPieces, schemaPiece } from './v2-protobuf.ts';
 interface Form {
   readonly pathsOf: (paths: Json) => Buffer;
   readonly schemaOf: (id: string, schema: Json) => Buffer;
-  /** How the documents of other servers are written, where they can be merged. */
+  /** Encodes the paths of aggregated API servers. Only set for formats that merge them in. */
   readonly remotePathsOf?: (paths: RemoteDocument['paths']) => Buffer;
   readonly remoteSchemaOf?: (id: string, schema: Json) => Buffer;
   readonly join: (version: string, paths: readonly Buffer[], schemas: readonly Buffer[]) => Buffer[];

@@ -65,7 +65,7 @@ function parseApplied(text: string): Parsed {
 
 /**
  * Applies a `json`, `merge` or `strategic` patch. Returns a new object in the canonical form of its kind, and its unknown fields. Throws
- * ApiError: 400 malformed, 413, 422 not applicable or of the wrong type.
+ * ApiError: 400 malformed, 413, 422 cannot be applied or gives an invalid type.
  */
 export function applyPatch(resource: ServedResource, object: object, patch: Patch): Decoded {
   const patched = patchedValue(resource, object, patch);
@@ -85,7 +85,7 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
   if (typeof kind === 'string' && kind !== '' && kind !== resource.kind)
     throw invalidPatch(text, `converting (${kind}) to (${resource.kind}): unknown conversion`);
   if (typeof apiVersion !== 'string' || apiVersion === '' || apiVersion === resource.apiVersion) return;
-  // The kind may also be served in that version. Those of custom resources are not known here.
+  // The kind may also be served in that version. The other versions of a custom resource are not known here.
   const isKnown =
     parseGroupVersion(apiVersion).group === resource.group &&
     (rulesOf(resource).isCustom === true || kindFor(apiVersion, resource.kind) !== undefined);

@@ -9,7 +9,7 @@ const OPERATIONS_MAX = 10_000;
 /** Each `copy` operation can double the size of a document, so the copied bytes are limited, as in upstream. */
 const COPIED_BYTES_MAX = 3 * 1024 * 1024;
 
-/** One for the process, as the module that it holds is. */
+/** Process-wide, because it only caches a loaded module. */
 let library: typeof Rfc6902 | undefined;
 
 function rfc6902(): typeof Rfc6902 {
@@ -43,7 +43,7 @@ export function jsonPatch<T>(object: T, operations: unknown): T {
   return document.root;
 }
 
-/** As in upstream, a missing value is null: clients written in Go leave out empty ones. So is a missing member that is copied. */
+/** As in upstream, a missing `value` means null, because Go clients omit empty values. Copying a missing property also gives null. */
 function withValue(root: unknown, operation: Rfc6902.Operation): Rfc6902.Operation {
   const { op, path } = operation;
   if (op === 'copy' && !hasMember(root, operation.from)) return { op: 'add', path, value: null };
@@ -52,8 +52,8 @@ function withValue(root: unknown, operation: Rfc6902.Operation): Rfc6902.Operati
 }
 
 /**
- * Returns false if only the last member of the path is missing. `replace` creates it: RFC 6902 forbids that, but the library of Kubernetes
- * allows it, and clients set annotations in this way.
+ * Returns false if only the last segment of the path is missing. `replace` then creates it. RFC 6902 forbids that, but Kubernetes allows
+ * it, and clients rely on it to set annotations.
  */
 function hasMember(root: unknown, path: string): boolean {
   const { parent, value } = rfc6902().Pointer.fromJSON(path).evaluate(root);

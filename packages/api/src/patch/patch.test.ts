@@ -17,7 +17,7 @@ function isRefused(code: number, text?: RegExp): (error: unknown) => boolean {
 }
 
 describe('JSON patch', () => {
-  test('applies operations in order and leaves the object as it was', () => {
+  test('applies operations in order without modifying the input', () => {
     const object = Object.freeze({ spec: Object.freeze({ replicas: 1, list: Object.freeze(['a']) }) });
     const operations = [
       { op: 'test', path: '/spec/replicas', value: 1 },
@@ -28,7 +28,7 @@ describe('JSON patch', () => {
     assert.deepEqual(object, { spec: { replicas: 1, list: ['a'] } });
   });
 
-  test('`replace` creates a missing member of an object, but no element of a list', () => {
+  test('`replace` creates a missing property, but not a missing list element', () => {
     const pod = { metadata: { annotations: { a: '1' } }, list: [1] };
     const replace = (path: string, value: unknown) =>
       jsonPatch<unknown>(pod, [{ op: 'replace', path, value }]);
@@ -40,7 +40,7 @@ describe('JSON patch', () => {
     assert.throws(() => replace('/metadata/labels/a', '1'), { code: 422 });
   });
 
-  test('`test` takes a missing member for null', () => {
+  test('`test` treats a missing property as null', () => {
     const run = (value: unknown) => jsonPatch<unknown>({ a: 1 }, [{ op: 'test', path: '/b', value }]);
     assert.deepEqual(run(null), { a: 1 });
     assert.throws(() => run(1), { code: 422 });
@@ -50,7 +50,7 @@ describe('JSON patch', () => {
     assert.deepEqual(jsonPatch<unknown>({ a: 1 }, [{ op: 'replace', path: '', value: { b: 2 } }]), { b: 2 });
   });
 
-  test('a missing value is null, and so is a missing member that is copied', () => {
+  test('treats a missing value, or a copy of a missing property, as null', () => {
     assert.deepEqual(jsonPatch<unknown>({ a: 1 }, [{ op: 'add', path: '/b' }]), { a: 1, b: null });
     assert.deepEqual(jsonPatch<unknown>({ a: 1 }, [{ op: 'copy', from: '/x', path: '/b' }]), {
       a: 1,
@@ -61,8 +61,8 @@ describe('JSON patch', () => {
   const refused: [name: string, operations: unknown, code: number, text: RegExp][] = [
     ['a failed test', [{ op: 'test', path: '/a', value: 2 }], 422, /the server rejected our request/],
     ['a missing path', [{ op: 'remove', path: '/b/c' }], 422, /the server rejected our request/],
-    ['no list', { op: 'remove' }, 400, /Invalid JSON Patch/],
-    ['no objects', ['remove'], 400, /Invalid JSON Patch/],
+    ['a patch that is not a list', { op: 'remove' }, 400, /Invalid JSON Patch/],
+    ['operations that are not objects', ['remove'], 400, /Invalid JSON Patch/],
     ['an unknown operation', [{ op: 'frobnicate', path: '/a' }], 422, /the server rejected/],
     [
       'API-1 a path to the prototype',
@@ -77,14 +77,14 @@ describe('JSON patch', () => {
       /10000, got 10001/,
     ],
     [
-      'copies without end',
+      'unbounded copy operations',
       Array.from({ length: 40 }, (_, i) => ({ op: 'copy', from: '', path: `/c${i}` })),
       422,
       /the server rejected our request/,
     ],
   ];
   for (const [name, operations, code, text] of refused) {
-    test(`refuses ${name}`, () => {
+    test(`rejects ${name}`, () => {
       assert.throws(() => jsonPatch({ a: 1, pad: 'x'.repeat(1000) }, operations), isRefused(code, text));
     });
   }
@@ -102,7 +102,7 @@ describe('merge patch', () => {
     test(name, () => assert.deepEqual(mergePatch(object, patch), want));
   }
 
-  test('applied twice is the same as once', () => {
+  test('is idempotent', () => {
     fc.assert(
       fc.property(fc.object(), fc.object(), (object, patch) => {
         const once = mergePatch(object, patch);
@@ -111,7 +111,7 @@ describe('merge patch', () => {
     );
   });
 
-  test('API-1 a key __proto__ stays a key', () => {
+  test('API-1 a __proto__ key is treated as an ordinary key', () => {
     const patch: unknown = JSON.parse('{"__proto__":{"polluted":1}}');
     const merged = mergePatch({}, patch);
     assert.equal(Object.getPrototypeOf(merged), Object.prototype);
@@ -126,7 +126,7 @@ describe('strategic merge patch', () => {
 
   const cases: [name: string, definition: string, object: object, patch: unknown, want: object][] = [
     [
-      'merges containers by name, deep down',
+      'merges nested containers by name',
       'PodSpec',
       podSpec,
       { containers: [{ name: 'web', image: 'web:2', env: [{ name: 'B', value: '2' }] }] },
@@ -146,7 +146,7 @@ describe('strategic merge patch', () => {
       },
     ],
     [
-      'puts what is new first, without its nulls and directives',
+      'puts new elements first, without their nulls and directives',
       'PodSpec',
       { containers: [web] },
       { containers: [{ name: 'new', image: null, env: [{ name: 'X', $patch: 'delete' }] }] },
@@ -188,7 +188,7 @@ describe('strategic merge patch', () => {
       { ...podSpec, nodeSelector: { zone: 'a' } },
     ],
     [
-      'orders a list as $setElementOrder says, elements of others keeping their place',
+      'orders a list by $setElementOrder, and keeps other elements in place',
       'PodSpec',
       { containers: [{ name: 'a' }, { name: 'injected' }, { name: 'b' }] },
       {
@@ -199,7 +199,7 @@ describe('strategic merge patch', () => {
       { containers: [{ name: 'injected' }, { name: 'b' }, { name: 'a', image: 'x' }], $setElementOrder: 0 },
     ],
     [
-      'puts a new element in the place of a deleted one, behind those of others',
+      'puts a new element at the position of a deleted one, after server-only elements',
       'PodSpec',
       { containers: [{ name: 'old' }, { name: 'a' }, { name: 'injected' }] },
       {
@@ -247,7 +247,7 @@ describe('strategic merge patch', () => {
       },
     ],
     [
-      'replaces taints whole',
+      'replaces the whole list of taints',
       'NodeSpec',
       { taints: [{ key: 'a' }] },
       { taints: [{ key: 'b' }] },
@@ -279,17 +279,17 @@ describe('strategic merge patch', () => {
       400,
       /order in patch list.*doesn't match \$setElementOrder/s,
     ],
-    ['an order that is no list', { '$setElementOrder/containers': 1 }, 400, /setElementOrder/],
-    ['keys beside $retainKeys', { $retainKeys: ['a'], b: 1 }, 400, /retainKeys/],
-    ['a patch that is no object', [], 400, /Invalid JSON document/],
+    ['an order that is not a list', { '$setElementOrder/containers': 1 }, 400, /setElementOrder/],
+    ['keys that are not listed in $retainKeys', { $retainKeys: ['a'], b: 1 }, 400, /retainKeys/],
+    ['a patch that is not an object', [], 400, /Invalid JSON document/],
   ];
   for (const [name, patch, code, text] of refused) {
-    test(`refuses ${name}`, () => {
+    test(`rejects ${name}`, () => {
       assert.throws(() => strategicMergePatch('PodSpec', podSpec, patch), isRefused(code, text));
     });
   }
 
-  test('without lists and directives it is a merge patch', () => {
+  test('behaves like a merge patch if there are no lists or directives', () => {
     const plain = fc.object({
       withNullPrototype: false,
       values: [fc.integer(), fc.string(), fc.constant(null)],
@@ -302,7 +302,7 @@ describe('strategic merge patch', () => {
     );
   });
 
-  test('lists of a hundred thousand elements take no longer than they must', () => {
+  test('merges lists with 100,000 elements quickly', () => {
     const ports = Array.from({ length: 100_000 }, (_, i) => ({ port: i }));
     const patch = {
       ports: ports.map(({ port }) => (port % 2 === 0 ? { port, $patch: 'delete' } : { port, name: 'x' })),
@@ -314,7 +314,7 @@ describe('strategic merge patch', () => {
     assert.ok(process.cpuUsage(started).user < 5_000_000);
   });
 
-  test('applied twice is the same as once', () => {
+  test('is idempotent', () => {
     const names = fc.constantFrom('a', 'b', 'c', 'd');
     const containers = fc.uniqueArray(fc.record({ name: names, image: fc.string() }), {
       selector: (c) => c.name,
@@ -352,7 +352,7 @@ describe('applyPatch', () => {
     assert.throws(() => patch('{"a": 1,}', 'application/merge-patch+json'), /error decoding patch/);
   });
 
-  test('brings the outcome into the shape of the kind and reports unknown fields', () => {
+  test("converts the result to the kind's canonical form and reports unknown fields", () => {
     const decoded = applyPatch(
       deployments,
       object,
@@ -364,7 +364,7 @@ describe('applyPatch', () => {
     });
   });
 
-  test('refuses an outcome of the wrong shape with 422', () => {
+  test('rejects a result with wrong field types with 422', () => {
     const wrong = patch(
       '[{"op":"replace","path":"/spec/replicas","value":"two"}]',
       'application/json-patch+json',
@@ -375,11 +375,11 @@ describe('applyPatch', () => {
     );
   });
 
-  test('refuses a patch of no known type with 415', () => {
+  test('rejects an unknown patch type with 415', () => {
     assert.throws(() => patch('{}', 'application/json'), isRefused(415, /apply-patch\+yaml/));
   });
 
-  test('refuses a patch that is no JSON with 400', () => {
+  test('rejects a patch that is not valid JSON with 400', () => {
     assert.throws(() => patch('{', 'application/merge-patch+json'), isRefused(400, /error decoding patch/));
   });
 });

@@ -1,4 +1,4 @@
-/** Merges lists in a strategic merge: sets of scalars, and objects that one field identifies. */
+/** Merges lists in a strategic merge patch: sets of scalars, and lists of objects with a merge key. */
 import { errors } from '../errors.ts';
 import { isObject } from '../schema/index.ts';
 import { type Fields, PATCH_DIRECTIVE, withoutDirectives } from './directives.ts';
@@ -70,8 +70,8 @@ function applyElementDirectives(
 }
 
 /**
- * Sorts the elements that are named in the given order accordingly, and the others as on the server, and combines the two. An element that
- * only exists on the server keeps its position before the elements that followed it.
+ * Sorts the elements that the patch's order names by that order, sorts the others by the server's order, and interleaves the two. An
+ * element that only exists on the server stays before the elements that followed it.
  */
 export function orderBy(
   merged: readonly unknown[],
@@ -98,10 +98,7 @@ export function orderBy(
   return [...result, ...others.slice(next)];
 }
 
-/**
- * The server's order for a list whose order the patch defines. Elements that the patch adds take the places of deleted ones, so they follow
- * those that only exist on the server.
- */
+/** The server-side order to use with `$setElementOrder`. Elements that the patch adds take the positions of deleted ones. */
 export function orderAfterDeletions(
   original: readonly unknown[],
   patch: readonly unknown[],

@@ -97,9 +97,9 @@ function mergeOrderedLists(
     }
     const element = elementsOf(definition?.fields.get(key));
     if (!isInOrder((wanted ?? []) as unknown[], order as unknown[], element.mergeKey)) {
-      const told = [wanted, order].map((list) => JSON.stringify(list));
+      const texts = [wanted, order].map((list) => JSON.stringify(list));
       throw errors.badRequest(
-        `The order in patch list:\n${told[0]}\n doesn't match ${SET_ORDER} list:\n${told[1]}\n`,
+        `The order in patch list:\n${texts[0]}\n doesn't match ${SET_ORDER} list:\n${texts[1]}\n`,
       );
     }
     if (original === undefined && wanted === undefined) continue;

@@ -1,6 +1,6 @@
 /**
- * How objects count for a ResourceQuota. Used by the API server when objects are created, and by the controller that recalculates the usage
- * (upstream: `pkg/quota/v1/evaluator`).
+ * How objects count against a ResourceQuota. Used by the API server when objects are created, and by the controller that recalculates the
+ * usage (upstream: `pkg/quota/v1/evaluator`).
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { ResourceQuota, ScopedResourceSelectorRequirement } from '../generated/types.ts';
@@ -25,13 +25,13 @@ export function countsUpdates(resource: NamedResource, subresource: string): boo
   return quotaOf(resource).growsThrough === subresource;
 }
 
-/** The names by which each object counts as one. */
+/** The quota resource names that count objects of this resource, such as `count/pods`. */
 function countNames(resource: NamedResource): string[] {
   const name = qualifiedResource(resource);
   return quotaOf(resource).hasPlainName === true ? [`count/${name}`, name] : [`count/${name}`];
 }
 
-/** The usage of the object, by every name that a quota may have. */
+/** The object's usage for each quota resource name. */
 export function quotaUsage(
   resource: NamedResource,
   object: Seen,
@@ -64,7 +64,7 @@ function scopesOf({ spec }: DeepReadonly<ResourceQuota>): DeepReadonly<ScopedRes
   ];
 }
 
-/** The fields that are missing for the object to be counted; undefined if there are none. */
+/** Returns an error message if the object omits amounts that the quota requires. */
 export function quotaDemand(
   resource: NamedResource,
   object: Seen,

@@ -4,7 +4,7 @@
  * Required value`).
  *
  * Invariant
- *   API-5  a decoded object has its metadata, its spec, and every required field that is no pointer upstream
+ *   API-5  a decoded object has its metadata, its spec, and every required field that is not a pointer upstream
  */
 import { oncePer } from '@kubelab/component-base';
 import { type Definition, definitionOf, type Field } from './table.ts';

@@ -1,10 +1,10 @@
 /**
  * Converts a parsed body to the canonical form of its definition: unknown fields are removed and reported, values of the wrong type are
- * refused, nulls and meaningless zeros are removed, quantities and times become canonical. The result shares no parts with the input.
+ * rejected, nulls and meaningless zeros are removed, quantities and times become canonical. The result shares no parts with the input.
  *
  * Invariants
  *   API-1  a key `__proto__` never gets past decoding
- *   API-2  conforming is idempotent: what it returns, it returns again
+ *   API-2  conforming is idempotent: conforming the result changes nothing
  */
 import { assert } from '@kubelab/component-base';
 import { DecodeError } from './decode-error.ts';
@@ -19,7 +19,7 @@ export interface Conformed {
   readonly unknown: string[];
 }
 
-/** Upstream's limit too. */
+/** Upstream has the same limit. */
 const STRICT_ERRORS_MAX = 100;
 
 /** Throws DecodeError if a value has the wrong type. With `keepsZeros` values such as `false` and `[]` stay, though Go would omit them. */
@@ -38,7 +38,7 @@ export function conform(definitionName: string, value: unknown, { keepsZeros = f
 }
 
 interface Walk {
-  /** Field names, list indexes and map keys from the root to the present position. */
+  /** Field names, list indexes and map keys from the root to the current position. */
   readonly path: (string | number)[];
   readonly unknown: string[];
   readonly keepsZeros: boolean;

@@ -1,6 +1,6 @@
 import { type Definition, definitionOf, type Field } from './table.ts';
 
-/** Upstream's decode errors contain Go types, which are derived here. Named string types are not known from the description. */
+/** Derives the Go type names that upstream's decode errors contain. Named string types are missing, because OpenAPI does not have them. */
 const GO_SCALARS: Readonly<Record<string, string>> = {
   any: 'runtime.RawExtension',
   boolean: 'bool',

@@ -4,7 +4,7 @@ import type { ScalarType } from './table.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT32_MIN = -(2 ** 31);
-/** JSON numbers beyond 2⁵³ have already lost digits; upstream refuses those beyond 2⁶³. */
+/** JSON numbers beyond 2⁵³ have already lost digits; upstream rejects those beyond 2⁶³. */
 const INT64_ABS_MAX = 2 ** 63;
 
 /** Returned for a value of the wrong JSON type. The caller knows the field and makes the error. */
@@ -69,7 +69,7 @@ function base64(text: string): string {
 const MICRO_DIGITS = 6;
 const RFC3339 = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;
 
-/** Converts an RFC 3339 time to UTC with this number of decimals; further ones are cut off. */
+/** Converts an RFC 3339 time to UTC, truncated to this number of decimals. */
 function rfc3339(text: string, digits: number): string | undefined {
   if (text === '' || text === '0001-01-01T00:00:00Z') return undefined;
   const [, seconds = '', fraction = '', zone = ''] = RFC3339.exec(text) ?? [];

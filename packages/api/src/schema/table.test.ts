@@ -13,7 +13,7 @@ function eachField(check: (field: Field, name: string, definition: Definition) =
 }
 
 describe('the schema table', () => {
-  test('refers to nothing that it does not define', () => {
+  test('defines every type that it references', () => {
     eachField((field, name, definition) => {
       for (let f: Field | undefined = field; f !== undefined; f = f.items) {
         if (f.type === 'object')
@@ -90,7 +90,7 @@ describe('the protobuf table', () => {
     }
   });
 
-  test('refers to nothing that it does not define', () => {
+  test('defines every message that it references', () => {
     const scalars = new Set(['string', 'bool', 'bytes', 'int32', 'int64', 'double']);
     for (const [message, fields] of rows) {
       for (const [json, type] of Object.values(fields)) {

@@ -35,7 +35,7 @@ export interface Field {
   /** For server-side apply: how the elements of the list are owned. */
   readonly listType: 'atomic' | 'set' | 'map' | undefined;
   readonly listMapKeys: readonly string[];
-  /** For custom resources: the defaults of those keys. */
+  /** For custom resources: the default values of the list's map keys. */
   readonly keyDefaults?: Readonly<Record<string, unknown>>;
   readonly mapType: 'atomic' | 'granular' | undefined;
   /** For strategic merge: the field that identifies an element. */

@@ -74,7 +74,7 @@ function unescape(raw: string): string {
 export function checkFieldsSupported(matcher: FieldMatcher, published: ReadonlySet<string>): void {
   const unknown = matcher.requirements.find(({ field }) => !published.has(field))?.field;
   if (unknown === undefined) return;
-  // As in upstream, kinds without fields of their own name the two that all have.
+  // As in upstream, the message for a kind without selectable fields of its own lists the two common ones.
   const names = [...published].sort().map((name) => JSON.stringify(name));
   throw errors.badRequest(
     names.length === 2

@@ -6,7 +6,7 @@ import { checkFieldsSupported, parseFieldSelector } from './fields.ts';
 import { fieldNamesOf, fieldsOf } from './fields-of.ts';
 import { formatLabelSelector, labelSelectorMatcher, parseLabelSelector } from './labels.ts';
 
-test('label selectors match as written', () => {
+test('label selectors match the expected labels', () => {
   const web = { app: 'web', tier: 'front', empty: '', level: '5' };
   const cases: [text: string, want: boolean][] = [
     ['', true],
@@ -33,7 +33,7 @@ test('label selectors match as written', () => {
   for (const [text, want] of cases) assert.equal(parseLabelSelector(text).matches(web), want, text);
 });
 
-test('malformed label selectors are a bad request', () => {
+test('malformed label selectors are rejected with 400', () => {
   for (const text of [
     'app in',
     'app in (',
@@ -55,7 +55,7 @@ test('malformed label selectors are a bad request', () => {
   }
 });
 
-test('the object form selects nothing when absent and everything when empty', () => {
+test('a missing LabelSelector matches nothing, and an empty one matches everything', () => {
   assert.equal(labelSelectorMatcher(undefined).matches({}), false);
   assert.equal(labelSelectorMatcher({}).matches({}), true);
   const selector = {
@@ -68,7 +68,7 @@ test('the object form selects nothing when absent and everything when empty', ()
   assert.equal(formatLabelSelector({}), '<none>');
 });
 
-test('field selectors read terms, both operators and escapes', () => {
+test('field selectors support several terms, both operators, and escapes', () => {
   const matcher = parseFieldSelector('spec.nodeName=n1,status.phase!=Failed,metadata.name==a\\,b');
   assert.deepEqual(matcher.requirements, [
     { field: 'spec.nodeName', operator: '=', value: 'n1' },
@@ -88,7 +88,7 @@ test('field selectors read terms, both operators and escapes', () => {
   );
 });
 
-test('only published fields can be asked for', () => {
+test('field selectors can only use supported fields', () => {
   const pods = { group: '', resource: 'pods', namespaced: true };
   assert.throws(
     () => checkFieldsSupported(parseFieldSelector('spec.hostname=x'), fieldNamesOf(pods)),

@@ -50,7 +50,7 @@ const defaultedSpec = {
   schedulerName: 'default-scheduler',
 };
 
-test('DEF-1 each kind gets what upstream gives it, and no more the second time', () => {
+test("DEF-1 each kind gets upstream's defaults, and defaulting is idempotent", () => {
   const template = { metadata: { labels: { app: 'web' } }, spec: podSpec };
   const wantTemplate = { metadata: { labels: { app: 'web' } }, spec: defaultedSpec };
   const cases: [resource: keyof typeof RESOURCES, given: object, want: object][] = [
@@ -202,7 +202,7 @@ test('DEF-1 each kind gets what upstream gives it, and no more the second time',
   }
 });
 
-test('requests follow limits in a pod, in canonical form, and not in a template', () => {
+test('requests default to the limits, in canonical form, in pods but not in templates', () => {
   const spec = {
     containers: [{ name: 'c', image: 'a:1', resources: { limits: { cpu: '0.5', memory: '1024Mi' } } }],
   };
@@ -259,7 +259,7 @@ test('volumes, probes and references inside a pod are defaulted too', () => {
   });
 });
 
-test('only an image without a version, or latest, is always pulled', () => {
+test('imagePullPolicy defaults to Always only for untagged and latest images', () => {
   const cases: [image: string, want: string][] = [
     ['nginx', 'Always'],
     ['nginx:latest', 'Always'],
@@ -272,7 +272,7 @@ test('only an image without a version, or latest, is always pulled', () => {
   for (const [image, want] of cases) assert.equal(pullPolicyOf(image), want, image);
 });
 
-test('a StatefulSet that names only the type of its update gets no partition', () => {
+test('a StatefulSet that sets only its update strategy type gets no partition', () => {
   const updateStrategy = { type: 'RollingUpdate' };
   const { spec } = defaulted('statefulsets', { spec: { template: { spec: podSpec }, updateStrategy } });
   assert.deepEqual((spec as { updateStrategy: unknown }).updateStrategy, updateStrategy);

@@ -23,7 +23,7 @@ export { type DeletionOptions, FOREGROUND_FINALIZER, ORPHAN_FINALIZER };
 export type DeletionPlan =
   /** If there is an `object`, store it first: watchers see a pod's deletionTimestamp even if it has no grace period. */
   | { readonly action: 'remove'; readonly object?: KubeObject }
-  /** Store this object instead, which has a deletionTimestamp and waits. */
+  /** Store this object instead. It has a deletionTimestamp and is removed later. */
   | { readonly action: 'mark'; readonly object: KubeObject }
   /** The object is already being deleted, and this request changes nothing. */
   | { readonly action: 'none' };
@@ -153,7 +153,7 @@ export function checkDeletionOptions({ propagationPolicy: policy, orphanDependen
     throw errors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', problems);
 }
 
-/** Throws ApiError 403 for an object that the cluster cannot do without. */
+/** Throws ApiError 403 for an object that the cluster needs and that must not be deleted. */
 export function checkDeletable(rt: DeletedResource, name: string): void {
   const why = deletionOf(rt).refusal?.(name);
   if (why !== undefined) throw errors.forbidden(rt, name, why);

@@ -128,11 +128,11 @@ const BAD: [Place, object, RegExp][] = [
   ],
 ];
 
-test('each mistake is named with its field', () => {
+test('each validation error names its field', () => {
   for (const [place, fields, message] of BAD) assert.match(problems(place, fields), message, place[1]);
 });
 
-test('a volume stays what it is, and a claim cannot shrink', () => {
+test("a volume's source is immutable, and a claim cannot shrink", () => {
   assert.match(
     problems(VOLUMES, volume({ hostPath: { path: '/other' } }), volume({})),
     /is immutable after creation/,

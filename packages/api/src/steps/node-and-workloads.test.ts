@@ -1,4 +1,4 @@
-/** Nodes, and what is checked of workloads beside their pods. */
+/** Tests the validation of Nodes, and of workload fields outside the pod template. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Place, problems } from '../testing/problems.ts';
@@ -11,7 +11,7 @@ const CRON_JOBS: Place = ['batch', 'cronjobs'];
 const FLOWS: Place = ['flowcontrol.apiserver.k8s.io', 'flowschemas'];
 const LEVELS: Place = ['flowcontrol.apiserver.k8s.io', 'prioritylevelconfigurations'];
 
-test('a node has one range of pod addresses for each family', () => {
+test('a node can have one pod CIDR per IP family', () => {
   const node = (...podCIDRs: string[]) => ({ spec: { podCIDR: podCIDRs[0], podCIDRs } });
   assert.equal(problems(NODES, node('10.1.0.0/24', 'fd00::/64')), '');
   assert.match(
@@ -25,7 +25,7 @@ test('a node has one range of pod addresses for each family', () => {
   );
 });
 
-test('the source of a kubelet configuration names a key of a ConfigMap', () => {
+test('a kubelet config source must name a ConfigMap key', () => {
   const map = { namespace: 'kube-system', name: 'kubelet', kubeletConfigKey: 'kubelet' };
   const source = (configMap?: object) => problems(NODES, { spec: { configSource: { configMap } } }, {});
   assert.equal(source(map), '');
@@ -36,7 +36,7 @@ test('the source of a kubelet configuration names a key of a ConfigMap', () => {
   assert.match(problems(NODES, used, {}), /status\.config\.active\.configMap\.uid: Required value/);
 });
 
-test('the overhead of a runtime class is an amount of resources, and its tolerations differ', () => {
+test('a RuntimeClass needs a valid overhead and unique tolerations', () => {
   const overhead = (podFixed: object) => problems(CLASSES, { handler: 'runc', overhead: { podFixed } });
   assert.equal(overhead({ cpu: '10m', memory: '1Mi' }), '');
   assert.match(overhead({ cpu: '-1' }), /^overhead\.limits\[cpu\]: .*greater than or equal to 0$/);
@@ -57,7 +57,7 @@ const set = (spec: object) => ({
   spec: { selector: { matchLabels: { app: 'a' } }, serviceName: 's', template: template(), ...spec },
 });
 
-test('the claims and the service of a StatefulSet are checked when it is created', () => {
+test("a StatefulSet's claim templates and service name are validated on create", () => {
   const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'] } };
   const bad = set({ volumeClaimTemplates: [claim], serviceName: 'a.b' });
   assert.match(
@@ -72,7 +72,7 @@ test('the claims and the service of a StatefulSet are checked when it is created
   assert.match(update('101%'), /must not be greater than 100%$/);
 });
 
-test('the placement and the resources of a suspended job without pods can change, and nothing else', () => {
+test("a suspended job without pods can change only its pods' placement and resources", () => {
   const job = (pod: object, status: object = {}, suspend = true) => ({
     spec: {
       suspend,
@@ -96,7 +96,7 @@ test('the placement and the resources of a suspended job without pods can change
     assert.match(problems(JOBS, job(more), old), /^spec\.template: .*field is immutable$/);
 });
 
-test('the manager and the restart policy of a job are checked', () => {
+test("a job's managedBy and restart policy are validated", () => {
   const job = (spec: object, restartPolicy = 'Never') =>
     problems(JOBS, {
       spec: {
@@ -117,7 +117,7 @@ test('the manager and the restart policy of a job are checked', () => {
   assert.match(job({ podFailurePolicy }, 'OnFailure'), /only "Never" is supported when podFailurePolicy is/);
 });
 
-test('a time zone in the schedule of a cron job may only stay', () => {
+test("a time zone in a CronJob's schedule is only accepted if the stored schedule has one", () => {
   const cron = (schedule: string, timeZone?: string) => ({
     spec: { schedule, timeZone, jobTemplate: { spec: { template: template({ restartPolicy: 'Never' }) } } },
   });
@@ -133,7 +133,7 @@ test('a time zone in the schedule of a cron job may only stay', () => {
   );
 });
 
-test('the flow schemas and priority levels that catch all other requests are fixed', () => {
+test('the mandatory flow schemas and priority levels cannot be changed', () => {
   const limited = { nominalConcurrencyShares: 5, lendablePercent: 0, limitResponse: { type: 'Reject' } };
   const level = (name: string, spec: object) => problems(LEVELS, { metadata: { name }, spec });
   assert.equal(level('catch-all', { type: 'Limited', limited }), '');
@@ -150,7 +150,7 @@ test('the flow schemas and priority levels that catch all other requests are fix
   );
 });
 
-test('the rules of a flow schema name known verbs and whole paths', () => {
+test('the rules of a flow schema must have known verbs and valid paths', () => {
   const subjects = [{ kind: 'User', user: { name: 'a' } }];
   const rule = (verbs: string[], nonResourceURLs: string[]) =>
     problems(FLOWS, {

@@ -2,7 +2,7 @@
  * What the server itself changes in an object that is written: defaults before admission, and the strategy between mutating admission and
  * validation. (Upstream: `defaults.go`, `strategy.go` and `registry/rest`.)
  * Invariants
- *   DEF-1  defaulting twice gives what defaulting once gives
+ *   DEF-1  defaulting is idempotent
  *   STR-1  the main endpoint never changes status, and /status never changes spec
  *   STR-2  generation increases if, and only if, the desired state has changed; /status never changes it
  *   STR-3  clients cannot change the identity: uid, creationTimestamp and deletion marks come from the stored object
@@ -67,7 +67,7 @@ export function prepareForUpdate(
   assert((generation ?? 0) >= (old.metadata.generation ?? 0), 'STR-2');
 }
 
-/** STR-3. Changes of the name, the namespace or the uid are refused elsewhere; see validation. */
+/** STR-3. Changes of the name, the namespace or the uid are rejected by validation. */
 function keepIdentity({ metadata }: KubeObject, old: KubeObject): void {
   metadata.uid = old.metadata.uid;
   metadata.creationTimestamp = old.metadata.creationTimestamp;
@@ -108,7 +108,7 @@ export function allowsCreateOnUpdate(rt: NamedResource & WithRules): boolean {
   return rulesOf(rt).allowsCreateOnUpdate ?? false;
 }
 
-/** If this returns false, a PUT without resourceVersion is refused with `must be specified for an update`. */
+/** If this returns false, a PUT without resourceVersion is rejected with `must be specified for an update`. */
 export function allowsUnconditionalUpdate(rt: NamedResource & WithRules): boolean {
   return rulesOf(rt).allowsUnconditionalUpdate ?? true;
 }

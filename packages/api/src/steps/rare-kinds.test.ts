@@ -46,7 +46,7 @@ const GOOD: [Place, object][] = [
   [RANGES, { spec: { cidrs: ['10.0.0.0/24', 'fd00::/112'] } }],
 ];
 for (const [place, fields] of GOOD)
-  test(`${place[1]} pass: ${JSON.stringify(fields).slice(0, 60)}`, () =>
+  test(`${place[1]} are accepted: ${JSON.stringify(fields).slice(0, 60)}`, () =>
     assert.equal(problems(place, fields), ''));
 
 const BAD: [Place, object, RegExp][] = [
@@ -74,10 +74,10 @@ const BAD: [Place, object, RegExp][] = [
   [['apps', 'controllerrevisions'], { revision: 1 }, /data is mandatory/],
 ];
 for (const [place, fields, message] of BAD)
-  test(`${place[1]} are refused: ${message.source.slice(0, 70)}`, () =>
+  test(`${place[1]} are rejected: ${message.source.slice(0, 70)}`, () =>
     assert.match(problems(place, fields), message));
 
-test('taints of devices have a key and a known effect, and tolerations fit them', () => {
+test('device taints need a key and a known effect, and device tolerations are validated', () => {
   const taint = { key: 'example.com/broken', value: 'yes', effect: 'NoExecute' };
   const rule = (deviceSelector: object, changed: object = {}) =>
     problems(TAINTS, { spec: { deviceSelector, taint: { ...taint, ...changed } } });

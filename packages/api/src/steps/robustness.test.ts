@@ -25,7 +25,7 @@ function decoded(rt: ServedResource, random: (below: number) => number): KubeObj
   }
 }
 
-test('nothing a client can send makes the server stumble: every refusal is a field error', () => {
+test('random objects never cause an exception, only field errors', () => {
   const stored = resources.filter((rt) => rt.isStored);
   fc.assert(
     fc.property(fc.nat(), fc.constantFrom(...stored), (seed, rt) => {

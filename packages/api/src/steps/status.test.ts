@@ -1,4 +1,4 @@
-/** What a controller, a kubelet or a person writes through `/status` is checked, too. */
+/** Tests the validation of writes to `/status`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fieldErrorMessage } from '../field-errors.ts';
@@ -53,7 +53,7 @@ const GOOD: [Place, object][] = [
   [QUOTAS, { status: { hard: { pods: '3' }, used: { pods: '1' } } }],
 ];
 
-test('a sound status of every kind is accepted', () => {
+test('a valid status of every kind is accepted', () => {
   for (const [place, fields] of GOOD) assert.equal(problems(place, fields), '', place[1]);
 });
 
@@ -85,6 +85,6 @@ const BAD: [Place, object, RegExp][] = [
   [AUTOSCALERS, { status: { currentReplicas: -1 } }, /status\.currentReplicas/],
 ];
 
-test('a status that cannot be true is refused with its field', () => {
+test('an invalid status is rejected with its field path', () => {
   for (const [place, fields, message] of BAD) assert.match(problems(place, fields), message, place[1]);
 });

@@ -31,7 +31,7 @@ const object = (
 const pod = (spec: Partial<Pod['spec']> = {}, metadata: object = {}) =>
   object({ spec: { containers: [], terminationGracePeriodSeconds: 30, nodeName: 'n1', ...spec } }, metadata);
 
-test('STR-1 a creator cannot write the status, only the server begins it', () => {
+test("STR-1 create ignores the client's status and sets the initial one", () => {
   const created = pod();
   created.status = { phase: 'Running' };
   prepareForCreate(pods, created);
@@ -43,7 +43,7 @@ test('STR-1 a creator cannot write the status, only the server begins it', () =>
   assert.equal('generation' in map.metadata, false);
 });
 
-test('a gated pod says so from the start', () => {
+test('a pod with scheduling gates is created with the SchedulingGated condition', () => {
   const created = pod({ schedulingGates: [{ name: 'wait' }] });
   prepareForCreate(pods, created);
   assert.equal((created as unknown as Pod).status?.conditions?.[0]?.reason, 'SchedulingGated');
@@ -53,7 +53,7 @@ test('a gated pod says so from the start', () => {
   );
 });
 
-test('a DaemonSet counts the changes of its template, and no others', () => {
+test("a DaemonSet's template generation increases only when its template changes", () => {
   const daemonSets = { group: 'apps', resource: 'daemonsets', kind: 'DaemonSet', hasStatus: true };
   const set = (image: string, minReadySeconds = 0) =>
     object({ spec: { minReadySeconds, template: { spec: { containers: [{ image }] } } } });
@@ -67,7 +67,7 @@ test('a DaemonSet counts the changes of its template, and no others', () => {
   assert.deepEqual(counts, ['1', '1', '2']);
 });
 
-test('STR-1 STR-2 the main endpoint keeps the status and counts the change of spec', () => {
+test('STR-1 STR-2 the main endpoint keeps the status, and a spec change increments the generation', () => {
   const old = object({ spec: { replicas: 1 }, status: { replicas: 1 } }, { generation: 4 });
   const same = object({ spec: { replicas: 1 }, status: { replicas: 9 } }, { labels: { a: 'b' } });
   prepareForUpdate(deployments, same, old);
@@ -94,7 +94,7 @@ test('STR-1 STR-2 /status keeps the spec and the generation', () => {
   });
 });
 
-test('STR-3 identity and deletion marks come from the stored object', () => {
+test('STR-3 identity and deletion fields come from the stored object', () => {
   const old = object({}, { deletionTimestamp: '2026-01-31T09:00:00Z', deletionGracePeriodSeconds: 30 });
   const update = object({}, { uid: 'other', creationTimestamp: '2000-01-01T00:00:00Z' });
   prepareForUpdate(configMaps, update, old);
@@ -113,7 +113,7 @@ test('a namespace gets its finalizer and its name as a label', () => {
   assert.deepEqual(emptied.spec, { finalizers: [] });
 });
 
-test('a job without a selector gets one of its own', () => {
+test('a job without a selector gets a generated one', () => {
   const job = object({ spec: { template: { spec: { containers: [] } } } });
   prepareForCreate(jobs, job);
   assert.deepEqual((job.spec as { selector: unknown }).selector, {
@@ -121,7 +121,7 @@ test('a job without a selector gets one of its own', () => {
   });
 });
 
-test('a service keeps what was allocated, and loses what its type no longer has', () => {
+test('a service keeps allocated values, and drops those that its new type does not use', () => {
   const stored: ServiceSpec = {
     type: 'NodePort',
     clusterIP: '10.96.0.5',
@@ -150,7 +150,7 @@ test('a service keeps what was allocated, and loses what its type no longer has'
   assert.deepEqual([alias.clusterIP, alias.clusterIPs, alias.ipFamilies], [undefined, undefined, undefined]);
 });
 
-test('grace is for pods that run somewhere', () => {
+test('only scheduled, non-terminal pods get a grace period', () => {
   const cases: [given: KubeObject, asked: number | undefined, want: number][] = [
     [pod(), undefined, 30],
     [pod(), 5, 5],
@@ -163,7 +163,7 @@ test('grace is for pods that run somewhere', () => {
   assert.equal(gracePeriodOf(configMaps, object({}), 5), 0);
 });
 
-test('DEL-1 a pod is marked first; a second delete can only shorten its time', () => {
+test('DEL-1 the first delete marks a pod, and a second can only shorten its grace period', () => {
   const first = planDeletion(pods, pod({}, { generation: 1 }), {}, NOW);
   assert(first.action === 'mark');
   assert.equal(first.object.metadata.deletionTimestamp, '2026-01-31T09:00:30Z');
@@ -183,7 +183,7 @@ test('DEL-1 a shortened grace period does not end in the past', () => {
   assert.deepEqual([deletionTimestamp, deletionGracePeriodSeconds], ['2026-01-31T09:00:00Z', 1]);
 });
 
-test('DEL-2 finalizers hold an object back, whatever grace was asked', () => {
+test('DEL-2 finalizers block removal, regardless of the grace period', () => {
   const held = object({}, { finalizers: ['example.com/x'] });
   const plan = planDeletion(configMaps, held, { gracePeriodSeconds: 0 }, NOW);
   assert(plan.action === 'mark');
@@ -210,7 +210,7 @@ test('propagation policies become finalizers', () => {
   );
 });
 
-test('a namespace turns Terminating and goes only when it is empty', () => {
+test('a deleted namespace becomes Terminating, and is only removed once it is empty', () => {
   const namespace = object({ spec: { finalizers: ['kubernetes'] }, status: { phase: 'Active' } });
   const plan = planDeletion(namespaces, namespace, {}, NOW);
   assert(plan.action === 'mark');
@@ -220,7 +220,7 @@ test('a namespace turns Terminating and goes only when it is empty', () => {
   assert.equal(isReadyToRemove(namespaces, object({ spec: {} }, plan.object.metadata)), true);
 });
 
-test('an approval sets conditions of any type, and leaves the certificate to the signer', () => {
+test('the approval subresource sets conditions of any type, but not the certificate', () => {
   const csrs = { group: 'certificates.k8s.io', resource: 'certificatesigningrequests', hasStatus: true };
   const request = (status: object) =>
     ({ metadata: { name: 'a', uid: 'u', resourceVersion: '1' }, spec: {}, status }) as unknown as KubeObject;
@@ -233,7 +233,7 @@ test('an approval sets conditions of any type, and leaves the certificate to the
   });
 });
 
-test('fields that Kubernetes has retired are removed, and stay where they were', () => {
+test('deprecated fields are dropped, unless the stored object already has them', () => {
   const slices = {
     group: 'discovery.k8s.io',
     resource: 'endpointslices',
@@ -274,7 +274,7 @@ test('a service account only keeps the names of its secrets', () => {
   assert.deepEqual((account as object as ServiceAccount).secrets, [{ name: 'a' }]);
 });
 
-test('the kinds that extend the API pass the common steps: clients set no generation, and /status changes no owner of an APIService', () => {
+test('extension kinds use the common steps: clients cannot set the generation, nor change owners through /status', () => {
   const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'n', uid: 'o' };
   for (const [group, resource, generation, owners] of [
     ['apiextensions.k8s.io', 'customresourcedefinitions', 1, [owner]],

@@ -17,11 +17,11 @@ function row(resource: string, group: string, fields: object, metadata: object =
   return Object.fromEntries(table.columnDefinitions.map(({ name }, i) => [name, table.rows[0]?.cells[i]]));
 }
 
-test('TAB-1 a row has a cell for each column, whatever its object leaves out', () => {
+test('TAB-1 a row has a cell for each column, even if the object lacks fields', () => {
   for (const resource of ['configmaps', 'secrets', 'namespaces', 'things']) row(resource, '', {});
 });
 
-test('ages are as coarse as kubectl shows them', () => {
+test('ages have the same precision as in kubectl', () => {
   const [minute, hour, day, year] = [60, 3600, 86_400, 31_536_000];
   const cases: [seconds: number, want: string][] = [
     [-5, '<invalid>'],
@@ -66,7 +66,7 @@ const waiting = (reason: string) => running({ ready: false, state: { waiting: { 
 const sidecar = { name: 's', restartPolicy: 'Always' };
 const ready = [{ type: 'Ready', status: 'True' }];
 
-test('the status of a pod is what explains it best', () => {
+test("a pod's Status column shows the most relevant reason", () => {
   const cases: PodCase[] = [
     ['pending', { phase: 'Pending' }, {}, {}, '0/1 Pending 0'],
     ['running', { phase: 'Running', containerStatuses: [running()] }, {}, {}, '1/1 Running 0'],
@@ -184,13 +184,13 @@ test('the status of a pod is what explains it best', () => {
   }
 });
 
-test('a pod that has ended is marked Completed', () => {
+test('the row of a terminated pod is marked Completed', () => {
   const pod = { metadata: meta, spec: { containers: [] }, status: { phase: 'Succeeded' } } as KubeObject;
   const [first] = tableOf({ group: '', resource: 'pods' }, [pod], { nowMs: NOW }).rows;
   assert.equal(first?.conditions?.[0]?.type, 'Completed');
 });
 
-test('nodes say whether they are ready, schedulable, and for what', () => {
+test('node rows show readiness, schedulability and roles', () => {
   const cells = row(
     'nodes',
     '',
@@ -210,7 +210,7 @@ test('nodes say whether they are ready, schedulable, and for what', () => {
   assert.equal(cells['External-IP'], '<none>');
 });
 
-test('each kind has its own words', () => {
+test('each kind has its own columns and cells', () => {
   const template = {
     metadata: {},
     spec: {
@@ -402,7 +402,7 @@ test('each kind has its own words', () => {
     assert.deepEqual(row(resource, group, fields), want, resource);
 });
 
-test('rows carry what was asked for', () => {
+test('rows contain what includeObject requests', () => {
   const object: KubeObject = { metadata: meta };
   const rows = (includeObject: 'Metadata' | 'Object' | 'None') =>
     tableOf({ group: '', resource: 'configmaps' }, [object], { nowMs: NOW, includeObject }).rows[0]?.object;
@@ -415,7 +415,7 @@ test('rows carry what was asked for', () => {
   assert.equal(rows('None'), null);
 });
 
-test('kinds that few people use have the columns that kubectl shows', () => {
+test('rarely used kinds have the same columns as upstream', () => {
   const isTrue = (type: string, reason = 'Done') => ({
     type,
     status: 'True',
@@ -478,7 +478,7 @@ test('a pod shows the failure of one container rather than the completion of ano
   assert.equal(row('pods', '', fields([ended('Completed', 0), running()]))['Status'], 'NotReady');
 });
 
-test('cells name defaults, sources and what is missing as upstream does', () => {
+test('cells show default classes, sources and missing values as upstream does', () => {
   const isDefault = { annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' } };
   const nodeInfo = { kernelVersion: '6.1', architecture: 'arm64' };
   const ingress = [{ ip: '10.0.0.2' }, { ip: '10.0.0.1' }, { ip: '10.0.0.2' }];
@@ -500,7 +500,7 @@ test('cells name defaults, sources and what is missing as upstream does', () => 
   for (const [cells, column, want] of cases) assert.equal(cells[column], want);
 });
 
-test('flow schemas are listed in the order in which they are tried', () => {
+test('flow schemas are listed by matching precedence', () => {
   const schema = (name: string, matchingPrecedence: number) =>
     ({ metadata: { ...meta, name }, spec: { matchingPrecedence } }) as unknown as KubeObject;
   const resource = { group: 'flowcontrol.apiserver.k8s.io', resource: 'flowschemas' };

@@ -141,7 +141,7 @@ const GOOD: [resource: Resource, fields: object][] = [
   ['storageclasses', { provisioner: 'example.com/x' }],
 ];
 
-test('VAL-1 what is right passes as it is, new or unchanged', () => {
+test('VAL-1 valid objects pass create and update validation without being modified', () => {
   for (const [resource, fields] of GOOD) {
     const given = object(resource, fields);
     assert.deepEqual(messages(resource, given), [], resource);
@@ -149,7 +149,7 @@ test('VAL-1 what is right passes as it is, new or unchanged', () => {
   }
 });
 
-test('what is wrong is named by path and sentence', () => {
+test('invalid objects are reported with a field path and message', () => {
   const container = (more: object) => ({ spec: { containers: [{ name: 'c', image: 'i:1', ...more }] } });
   const cases: [resource: Resource, fields: object, want: string[]][] = [
     ['pods', {}, ['spec.containers: Required value']],
@@ -372,7 +372,7 @@ test('metadata is checked for every kind', () => {
   }
 });
 
-test('what may not change is refused on update', () => {
+test('changes to immutable fields are rejected', () => {
   const good = (resource: Resource) => GOOD.find(([name]) => name === resource)?.[1] as Record<string, never>;
   const cases: [name: string, resource: Resource, before: object, after: object, want: RegExp | undefined][] =
     [
@@ -536,12 +536,12 @@ test('what may not change is refused on update', () => {
   }
 });
 
-test('a dying object gains no finalizers, and a lease must say which version it replaces', () => {
-  const dying = { deletionTimestamp: '2026-01-31T09:00:00Z' };
+test('a terminating object cannot get new finalizers, and a Lease update needs a resourceVersion', () => {
+  const terminating = { deletionTimestamp: '2026-01-31T09:00:00Z' };
   const [found] = messages(
     'serviceaccounts',
-    object('serviceaccounts', {}, { ...dying, finalizers: ['a.b/c'] }),
-    object('serviceaccounts', {}, dying),
+    object('serviceaccounts', {}, { ...terminating, finalizers: ['a.b/c'] }),
+    object('serviceaccounts', {}, terminating),
   );
   assert.match(
     found ?? '',
@@ -553,7 +553,7 @@ test('a dying object gains no finalizers, and a lease must say which version it 
   ]);
 });
 
-test('an ephemeral container stays as it was added', () => {
+test('an ephemeral container cannot be changed after it is added', () => {
   const debug = { name: 'd', image: 'busybox:1' };
   const withDebug = object('pods', { spec: { ...podSpec, ephemeralContainers: [debug] } });
   const plain = object('pods', { spec: podSpec });
@@ -562,7 +562,7 @@ test('an ephemeral container stays as it was added', () => {
   assert.match(messages('pods', withDebug, plain)[0] ?? '', /pod updates may not change fields/);
 });
 
-test('schedules are read as cron reads them', () => {
+test('CronJob schedules are validated with cron syntax', () => {
   for (const good of [
     '* * * * *',
     '*/15 0-5 1,15 jan-mar MON',

@@ -33,7 +33,7 @@ function warnings(resource: Resource, rest: object, old?: object): string[] {
 
 const container = (name: string, more: object = {}) => ({ name, image: 'busybox', ...more });
 
-test('ports that meet each other are named, also those of other containers', () => {
+test('warns about overlapping ports, also across containers', () => {
   const spec = {
     initContainers: [container('reload', { ports: [{ containerPort: 80 }] })],
     containers: [
@@ -55,7 +55,7 @@ test('ports that meet each other are named, also those of other containers', () 
   ]);
 });
 
-test('a variable that is defined again is only right with its earlier value in it', () => {
+test('warns about a redefined variable unless it refers to its earlier value', () => {
   const env = (...values: string[]) => ({
     spec: { containers: [container('a', { env: values.map((value) => ({ name: 'P', value })) })] },
   });
@@ -65,7 +65,7 @@ test('a variable that is defined again is only right with its earlier value in i
   assert.deepEqual(warnings('pods', env('a', 'b')), [`spec.containers[0].env[1]: ${why}`]);
 });
 
-test('fields that do nothing any more are named', () => {
+test('warns about deprecated fields that have no effect', () => {
   const pod = {
     metadata: { name: 'a.b', annotations: { 'seccomp.security.alpha.kubernetes.io/pod': 'runtime/default' } },
     spec: {
@@ -91,7 +91,7 @@ test('fields that do nothing any more are named', () => {
   assert.deepEqual(warnings('pods', pod, pod), [], 'updates of pods come from controllers and kubelets');
 });
 
-test('a workload is warned of once for each specification', () => {
+test('warns about a workload only when its spec changes', () => {
   const template = {
     spec: { containers: [container('a')], imagePullSecrets: [{ name: 's' }, { name: 's' }] },
   };
@@ -125,7 +125,7 @@ test('Services, Ingresses and claims have warnings of their own', () => {
   );
 });
 
-test('addresses that others would write differently are named with their usual form', () => {
+test('warns about non-canonical IP addresses and suggests the canonical form', () => {
   const spec = {
     clusterIPs: ['10.0.0.1', 'FD00::1'],
     externalIPs: [],
@@ -139,7 +139,7 @@ test('addresses that others would write differently are named with their usual f
   assert.equal(warnings('pods', { spec: pod }).length, 1);
 });
 
-test('old annotations, policies and plugins of storage are named', () => {
+test('warns about deprecated storage annotations, policies and plugins', () => {
   const volume = {
     metadata: { name: 'v', annotations: { 'volume.beta.kubernetes.io/mount-options': 'ro' } },
     spec: {
@@ -166,7 +166,7 @@ test('old annotations, policies and plugins of storage are named', () => {
   assert.deepEqual(warnings('pods', { spec: { nodeSelector: { constructor: 'a' }, containers: [] } }), []);
 });
 
-test('what a StatefulSet, a large Job and a service account ask for is questioned', () => {
+test('warns about questionable settings in StatefulSets, large Jobs and service accounts', () => {
   assert.deepEqual(warnings('statefulsets', { spec: { revisionHistoryLimit: -1, template: {} } }), [
     'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended',
   ]);
@@ -186,7 +186,7 @@ test('what a StatefulSet, a large Job and a service account ask for is questione
   assert.deepEqual(warnings('serviceaccounts', account, account), []);
 });
 
-test('versions that are given up say until when, and what replaces them', () => {
+test('deprecated API versions name their removal version and their replacement', () => {
   const warningOf = (group: string, version: string, plural: string) =>
     findResource(group, version, plural)?.deprecation;
   assert.equal(
@@ -200,7 +200,7 @@ test('versions that are given up say until when, and what replaces them', () => 
   assert.equal(warningOf('networking.k8s.io', 'v1', 'ipaddresses'), undefined);
 });
 
-test('files of a volume that are in the way of each other are named', () => {
+test('warns about conflicting file paths in a volume', () => {
   const pod = (volume: object) => ({ spec: { containers: [], volumes: [{ name: 'v', ...volume }] } });
   const files = (...paths: string[]) => paths.map((path) => ({ key: 'k', path }));
   assert.deepEqual(

@@ -1,4 +1,4 @@
-/** Random objects according to the schema, such as a client could send. */
+/** Generates random objects that match the schema, like those that a client could send. */
 import { definitionOf, type Field } from '../schema/index.ts';
 
 const DEPTH_MAX = 7;

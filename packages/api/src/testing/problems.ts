@@ -1,4 +1,4 @@
-/** What is wrong with an object that a test writes down as the fields that matter. */
+/** Validates a test object that is given as only its relevant fields. */
 import assert from 'node:assert/strict';
 import { applyDefaults } from '../steps/prepare.ts';
 import { fieldErrorMessage } from '../field-errors.ts';

@@ -52,7 +52,7 @@ export function certificateRequestOfDer(der: Buffer): ParsedCertificateRequest {
 
 interface Scheme {
   readonly key: 'rsa' | 'ec' | 'ed25519';
-  /** Null if the scheme has a hash of its own. */
+  /** Null if the signature scheme has a built-in hash. */
   readonly hash: string | null;
   readonly isPss?: boolean;
 }

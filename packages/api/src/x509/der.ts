@@ -1,6 +1,6 @@
 /**
- * Splits DER into tags, lengths and contents. kubelab only checks the outer length with it, and parses with `@peculiar/x509`. The rest
- * remains because `@kubelab/api/der` was released.
+ * Splits DER into tags, lengths and contents. kubelab only uses it to check the outer length, and parses with `@peculiar/x509`. The rest is
+ * kept because `@kubelab/api/der` is a public API.
  */
 
 /** The bytes are not what was expected. The messages are those of Go's `encoding/asn1`. */
@@ -70,7 +70,7 @@ export class DerReader {
     return new DerReader(this.read(tag).content);
   }
 
-  /** Reads a value if it is the next one. */
+  /** Reads the next value if it has this tag. */
   optional(tag: number): DerValue | undefined {
     return this.nextTag === tag ? this.read(tag) : undefined;
   }

@@ -1,4 +1,3 @@
-// One export per line.
 export { certificateOfDer, namesOfCertificate } from './certificate.ts';
 export {
   type CertificateRequest,

@@ -3,14 +3,14 @@ import type * as Library from '@peculiar/x509';
 import { errorMessage } from '@kubelab/component-base';
 import { DerReader, TAG } from './der.ts';
 
-/** One for the process, as Node's cache of modules is. */
+/** Process-wide, because it only caches a loaded module. */
 let library: typeof Library | undefined;
 
 /** Loads `@peculiar/x509` on first use, because that is slow and few labs need it. Validation is synchronous, so it uses `require`. */
 export function x509Library(): typeof Library {
   if (library !== undefined) return library;
   const require = createRequire(import.meta.url);
-  // The library needs this addition to `Reflect` while it loads.
+  // The library needs this `Reflect` polyfill at load time.
   // oxlint-disable-next-line import/no-unassigned-import
   require('reflect-metadata');
   library = require('@peculiar/x509') as typeof Library;

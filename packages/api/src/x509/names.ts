@@ -2,13 +2,13 @@ import { isIP } from 'node:net';
 import type { Extension, Name } from '@peculiar/x509';
 import { x509Library } from './library.ts';
 
-/** The parts of a subject that Kubernetes takes as a user's name and groups. */
+/** The parts of a subject that Kubernetes uses as the user name and groups. */
 export interface Subject {
   readonly commonName: string;
   readonly organizations: readonly string[];
 }
 
-/** Other names that a certificate is valid for. */
+/** A certificate's subject alternative names. */
 export interface AlternativeNames {
   readonly dnsNames: readonly string[];
   readonly ipAddresses: readonly string[];

@@ -12,13 +12,13 @@ const END = '-----END ';
 const DASHES = '-----';
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
-/** Reads each character a fixed number of times, however many lines only look like the beginning of a block. */
+/** Runs in linear time, even if many lines look like the start of a block. */
 export function* pemBlocks(text: string): Iterable<PemBlock> {
   let at = 0;
   for (;;) {
     const end = text.indexOf(END, at);
     if (end < 0) return;
-    // The last beginning before the end is the one that belongs to it.
+    // An END line belongs to the last BEGIN line before it.
     const begin = text.slice(at, end).lastIndexOf(BEGIN);
     const block = begin < 0 ? undefined : blockBetween(text, at + begin, end);
     if (block !== undefined) yield block;

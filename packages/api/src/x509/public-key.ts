@@ -8,7 +8,7 @@ const KNOWN_KEYS: ReadonlySet<string> = new Set([
   '1.3.101.110', // X25519
   '1.3.101.112', // Ed25519
 ]);
-/** Elliptic curves by OpenSSL's names, with those of Go. */
+/** Maps OpenSSL's names of elliptic curves to Go's. */
 const CURVES: Readonly<Record<string, string>> = {
   secp224r1: 'P-224',
   prime256v1: 'P-256',
@@ -32,12 +32,12 @@ export function publicKeyOf(der: Buffer): KeyObject | undefined {
 }
 
 export interface KeyProblem {
-  /** What is wrong, for the error's value; undefined if the whole key is. */
+  /** The invalid value to show in the error. Undefined if the error is about the whole key. */
   readonly value: string | undefined;
   readonly why: string;
 }
 
-/** Why pods may not have a certificate for this key; undefined if they may. */
+/** Returns the reason why this key is not allowed in a pod certificate, or undefined if it is allowed. */
 export function weaknessOf(key: KeyObject | undefined): KeyProblem | undefined {
   switch (key?.asymmetricKeyType) {
     case 'ed25519':

@@ -63,14 +63,14 @@ suite('certificate requests', () => {
       const [block] = pemBlocks(text);
       assert.ok(block);
       assert.equal(certificateRequestOfDer(block.bytes).signatureProblem(), undefined);
-      // The subject is signed, so another one makes the signature wrong.
+      // The signature covers the subject, so changing the subject invalidates it.
       const changed = Buffer.from(block.bytes);
       changed.write('other', changed.indexOf('second'));
       assert.equal(certificateRequestOfDer(changed).signatureProblem(), failure);
     }
   });
 
-  test('what is no request is refused with a reason', () => {
+  test('invalid requests are rejected with a reason', () => {
     const [block] = pemBlocks(ecRequest);
     assert.ok(block);
     assert.throws(() => certificateRequestOfPem('x'), /PEM block type must be CERTIFICATE REQUEST/);
@@ -78,7 +78,7 @@ suite('certificate requests', () => {
     assert.throws(() => certificateRequestOfDer(block.bytes.subarray(0, -1)), /data truncated/);
   });
 
-  test('damaged requests never do more than to be refused', () => {
+  test('corrupted requests are rejected without a crash', () => {
     const [block] = pemBlocks(ecRequest);
     assert.ok(block);
     const { bytes } = block;
@@ -88,7 +88,7 @@ suite('certificate requests', () => {
         const damaged = Buffer.from(bytes);
         for (const [at, byte] of changes) damaged[at] = byte;
         const found = attempt(() => certificateRequestOfDer(damaged));
-        // Whatever has a right signature has the right subject.
+        // If the signature is still valid, the subject must be unchanged.
         if (found !== undefined && found.signatureProblem() === undefined)
           assert.equal(found.commonName, 'system:node:n');
       }),
@@ -110,7 +110,7 @@ suite('PEM', () => {
   const block = (type: string, ...lines: string[]) =>
     [`-----BEGIN ${type}-----`, ...lines, `-----END ${type}-----`, ''].join('\n');
 
-  test('blocks are found between other text, with any line ends', () => {
+  test('blocks are found between other text, with any line endings', () => {
     const text = `a\n${block('A', 'AAAA')}b\r\n${block('B', 'Key: value', '', 'AA', 'AA').replaceAll('\n', '\r\n')}`;
     const found = [...pemBlocks(text)].map(({ type, hasHeaders, bytes }) => [type, hasHeaders, bytes.length]);
     assert.deepEqual(found, [
@@ -142,7 +142,7 @@ suite('PEM', () => {
   });
 });
 
-test('the names in a certificate are read as they are', () => {
+test('the names in a certificate are returned unmodified', () => {
   const text = openssl(['req', '-x509', '-subj', '/CN=x'], ecKey);
   const [block] = pemBlocks(text);
   assert.ok(block);
@@ -151,7 +151,7 @@ test('the names in a certificate are read as they are', () => {
   assert.deepEqual(names.emailAddresses, ['x@y.example']);
 });
 
-test('only keys that are strong enough are for pods', () => {
+test('weak keys are rejected for pod certificates', () => {
   const problemOf = (key: KeyObject) => weaknessOf(publicKeyOf(key.export({ type: 'spki', format: 'der' })));
   assert.equal(problemOf(generateKeyPairSync('ed25519').publicKey), undefined);
   assert.equal(problemOf(generateKeyPairSync('ec', { namedCurve: 'P-521' }).publicKey), undefined);

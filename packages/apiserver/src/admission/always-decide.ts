@@ -1,6 +1,6 @@
 import { type AdmissionPlugin, refused } from './plugin.ts';
 
-/** Refuses everything, to test how clients handle that. */
+/** Rejects everything, to test how clients handle that. */
 export const alwaysDeny: AdmissionPlugin = {
   name: 'AlwaysDeny',
   validate(attributes) {

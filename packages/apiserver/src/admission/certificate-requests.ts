@@ -59,7 +59,7 @@ export function certificateApproval(authorizer: Authorizer): AdmissionPlugin {
     async validate(attributes) {
       if (!isRequest(attributes) || attributes.subresource !== 'approval') return;
       const signer = (attributes.old as CertificateSigningRequest | undefined)?.spec.signerName ?? '';
-      if (await mayFor(signer, 'approve', attributes, authorizer)) return;
+      if (await isAllowedForSigner(signer, 'approve', attributes, authorizer)) return;
       const why = `user not permitted to approve requests with signerName ${JSON.stringify(signer)}`;
       throw refused(attributes, why);
     },
@@ -78,14 +78,14 @@ export function certificateSigning(authorizer: Authorizer): AdmissionPlugin {
         csr?.status?.certificate === old?.status?.certificate &&
         semanticEqual(csr?.status?.conditions, old?.status?.conditions);
       const signer = old?.spec.signerName ?? '';
-      if (isSame || (await mayFor(signer, 'sign', attributes, authorizer))) return;
+      if (isSame || (await isAllowedForSigner(signer, 'sign', attributes, authorizer))) return;
       const why = `user not permitted to sign requests with signerName ${JSON.stringify(signer)}`;
       throw refused(attributes, why);
     },
   };
 }
 
-/** Only signers may answer requests for certificates of pods. This is not a plugin, so it cannot be disabled. */
+/** Only signers may set the status of a PodCertificateRequest. This check cannot be disabled. */
 export function podCertificateSigning(authorizer: Authorizer): AdmissionPlugin {
   return {
     name: 'PodCertificateSigning',
@@ -95,7 +95,7 @@ export function podCertificateSigning(authorizer: Authorizer): AdmissionPlugin {
       const request = object as PodCertificateRequest;
       const { spec, status } = old as PodCertificateRequest;
       if (resource.group !== GROUP || semanticEqual(request.status, status)) return;
-      if (await mayFor(spec.signerName, 'sign', attributes, authorizer)) return;
+      if (await isAllowedForSigner(spec.signerName, 'sign', attributes, authorizer)) return;
       const names = [user.name, spec.signerName].map((name) => JSON.stringify(name));
       const detail = `User ${names[0]} is not permitted to "sign" for signer ${names[1]}`;
       throw errors.invalid(resource, request.metadata.name, [forbidden('spec.signerName', detail)]);
@@ -103,7 +103,7 @@ export function podCertificateSigning(authorizer: Authorizer): AdmissionPlugin {
   };
 }
 
-/** Only users with the permission to attest for the signer may say whom its clients trust. */
+/** Only users with the `attest` permission for a signer may write its ClusterTrustBundles. */
 export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugin {
   return {
     name: 'ClusterTrustBundleAttest',
@@ -113,7 +113,7 @@ export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugi
       if (operation === 'DELETE' || object === undefined) return;
       const signer = (object as ClusterTrustBundle).spec.signerName;
       if (!signer || (old !== undefined && changesOnlyOwners(object, old))) return;
-      if (await mayFor(signer, 'attest', attributes, authorizer)) return;
+      if (await isAllowedForSigner(signer, 'attest', attributes, authorizer)) return;
       throw refused(attributes, `user not permitted to attest for signerName ${JSON.stringify(signer)}`);
     },
   };
@@ -143,7 +143,7 @@ function isRequest({ resource }: Attributes): boolean {
 }
 
 /** Whether the user has the permission for this signer or for its whole domain. */
-async function mayFor(
+async function isAllowedForSigner(
   signer: string,
   verb: string,
   { user }: Attributes,

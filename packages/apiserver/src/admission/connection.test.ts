@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Harness } from '../testing/harness.ts';
 
-test('admission lets requests through a proxy pass, whose options have no metadata', async (t) => {
+test('admission accepts proxy requests, whose options have no metadata', async (t) => {
   const api = await Harness.start({
     flags: { 'enable-admission-plugins': ['DenyServiceExternalIPs', 'NamespaceExists'] },
   });
@@ -12,7 +12,7 @@ test('admission lets requests through a proxy pass, whose options have no metada
     metadata: { name: 's' },
     spec: { ports: [{ port: 80 }] },
   });
-  // The backends are missing, which is found out after admission. The query is the backend's.
+  // The backends do not exist, but admission runs before they are looked up. The query is meant for the backend.
   const service = await api.ask('GET /api/v1/namespaces/default/services/s/proxy/a?dryRun=maybe');
   assert.match(service.json.message, /no endpoints available/);
   const as = { name: 'system:node:n', groups: ['system:nodes', 'system:masters'] };

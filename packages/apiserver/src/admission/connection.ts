@@ -5,12 +5,12 @@ import type { Admission, Attributes } from './plugin.ts';
 
 const STREAMS = new Set(['stdin', 'stdout', 'stderr', 'tty']);
 
-/** Runs admission for exec, attach, port-forward and proxy. Nothing is stored, but webhooks and policies may refuse the connection. */
+/** Runs admission for exec, attach, port-forward and proxy. Nothing is stored, but webhooks and policies may reject the connection. */
 export async function admitConnection(call: Call, admission: Admission): Promise<void> {
   const attributes: Attributes = {
-    // The query is about the connection, or for the server behind the proxy.
+    // The query configures the connection or is meant for the proxied server, so it is not read as write options.
     ...attributesOf({ ...call, query: new URLSearchParams() }, 'CONNECT', undefined, undefined),
-    // The options have no metadata. Plugins that handle this operation know that.
+    // The options object has no metadata. Plugins that handle CONNECT expect that.
     object: { kind: call.subresource?.kind, apiVersion: 'v1', ...optionsOf(call) } as unknown as KubeObject,
   };
   await admission.admit(attributes);

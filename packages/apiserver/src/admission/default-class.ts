@@ -7,7 +7,10 @@ export interface DefaultClassDeps {
   readonly upToDate: () => Promise<void>;
 }
 
-/** The name of the class that one of these annotations marks as the default. Of several, the newest counts, and then the first by name. */
+/**
+ * Returns the name of the class that one of these annotations marks as the default. If there are several, the newest wins, with ties broken
+ * by name.
+ */
 export function defaultClassName(
   classes: readonly KubeObject[],
   marks: readonly string[],

@@ -15,7 +15,7 @@ const claim = (name: string, spec: object = {}) => ({
   spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, ...spec },
 });
 
-suite('admission: what writes are given and refused by default', () => {
+suite('default admission plugins', () => {
   let api: Harness;
   before(async () => {
     api = await Harness.start();
@@ -32,7 +32,7 @@ suite('admission: what writes are given and refused by default', () => {
     assert.equal(none.spec.storageClassName, '');
   });
 
-  test('who approves a certificate request may leave the condition’s times out', async () => {
+  test('missing condition times are filled in when a certificate request is approved', async () => {
     const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
     const { request } = await createCertificateRequest({ commonName: 'jane' });
     const made = await api.make(requests, {
@@ -51,7 +51,7 @@ suite('admission: what writes are given and refused by default', () => {
     assert.equal(condition.lastTransitionTime, condition.lastUpdateTime);
   });
 
-  test('a bound claim grows only when its class allows it', async () => {
+  test('a bound claim can only be expanded if its storage class allows it', async () => {
     const bound = {
       ...(await api.ask(`GET ${NS}/persistentvolumeclaims/given`)).json,
       status: { phase: 'Bound' },
@@ -77,7 +77,7 @@ suite('admission: what writes are given and refused by default', () => {
     assert.equal(made.spec.ingressClassName, 'nginx');
   });
 
-  test('a runtime class must exist, and its overhead and scheduling become the pod’s', async () => {
+  test('a runtime class must exist, and its overhead and scheduling are copied to the pod', async () => {
     const unknown = await api.ask(`POST ${NS}/pods`, { body: pod('lost', { runtimeClassName: 'nope' }) });
     assert.equal(unknown.code, 403);
     assert.match(unknown.json.message, /pod rejected: RuntimeClass "nope" not found/);
@@ -97,7 +97,7 @@ suite('admission: what writes are given and refused by default', () => {
     );
   });
 
-  test('a node is tainted when it is made, and its zone becomes a label of the pods bound to it', async () => {
+  test('a new node is tainted, and its zone label is copied to pods that are bound to it', async () => {
     const labels = { 'topology.kubernetes.io/zone': 'east-1', 'topology.kubernetes.io/region': 'east' };
     const node = await api.make('/api/v1/nodes', { metadata: { name: 'n1', labels } });
     await api.ask('GET /api/v1/nodes');
@@ -109,7 +109,7 @@ suite('admission: what writes are given and refused by default', () => {
     assert.deepEqual(bound.metadata.labels, labels);
   });
 
-  test('a limit range fills in what containers leave out, says so, and refuses what is beyond its bounds', async () => {
+  test('a LimitRange sets container defaults, records them in an annotation, and enforces its bounds', async () => {
     await api.namespace('small');
     await api.make('/api/v1/namespaces/small/limitranges', {
       metadata: { name: 'limits' },
@@ -148,7 +148,7 @@ suite('admission: what writes are given and refused by default', () => {
   });
 });
 
-test('plugins are turned off by name, and a name that none has is refused', async (t) => {
+test('plugins can be disabled by name, and unknown names are rejected', async (t) => {
   const api = await Harness.start({ flags: { 'disable-admission-plugins': 'TaintNodesByCondition' } });
   t.after(() => api.stop());
   const node = await api.make('/api/v1/nodes', { metadata: { name: 'n1' } });
@@ -192,7 +192,7 @@ plugins:
   );
 });
 
-test('plugins that limit what owners and anti-affinity may do are on when named', async (t) => {
+test('the owner reference and anti-affinity plugins take effect when they are enabled', async (t) => {
   const enabled = ['LimitPodHardAntiAffinityTopology', 'OwnerReferencesPermissionEnforcement'];
   const api = await Harness.start({ flags: { 'enable-admission-plugins': enabled } });
   t.after(() => api.stop());

@@ -1,7 +1,7 @@
 import type { Service } from '@kubelab/api';
 import { type AdmissionPlugin, isCore, refused } from './plugin.ts';
 
-/** An external address redirects its traffic to the Service, so only existing ones may be kept. */
+/** An external IP lets a Service intercept that address's traffic, so existing ones may be kept but none may be added. */
 export const denyServiceExternalIPs: AdmissionPlugin = {
   name: 'DenyServiceExternalIPs',
   validate(attributes) {

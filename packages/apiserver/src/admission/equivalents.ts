@@ -1,10 +1,10 @@
-/** `matchPolicy: Equivalent`: a write as another version, or another group, of the same resource shows it. */
+/** Supports `matchPolicy: Equivalent` by converting a write to another version or group of the same resource. */
 import type { KubeObject } from '@kubelab/api';
 import { applyDefaults, conformObject, type ServedResource } from '@kubelab/api/server';
 import { oncePer } from '@kubelab/component-base';
 import type { Attributes } from './plugin.ts';
 
-/** Resources are grouped by the place where their objects are stored: those with the same place are versions of each other. */
+/** Resources with the same storage prefix are versions of each other. */
 const byStoragePrefix = oncePer((kinds: readonly ServedResource[]) => {
   const stored = kinds.filter(({ isStored }) => isStored);
   return Map.groupBy(stored, ({ storagePrefix }) => storagePrefix);
@@ -28,14 +28,14 @@ export async function viewAs(attributes: Attributes, resource: ServedResource): 
   return { ...attributes, resource, object, old, requested: attributes };
 }
 
-/** The object of the request becomes what was made of the one in this view. */
+/** Converts the patched object back from this view's version, and applies it to the request. */
 export async function changeThrough(view: Attributes, patched: KubeObject): Promise<void> {
   const { requested } = view;
   if (requested === undefined) return changeTo(view, patched);
   changeTo(requested, (await converted(view, patched, requested.resource)) ?? patched);
 }
 
-/** Bodies of subresources, such as a Scale, are the same beside every version. */
+/** Subresource bodies, such as a Scale, are the same in every version and are not converted. */
 async function converted(
   { resource: from, subresource, operation }: Attributes,
   object: KubeObject | undefined,

@@ -2,7 +2,7 @@ import { errors, type Event, withPaths } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
 import type { AdmissionPlugin, Attributes } from './plugin.ts';
 
-/** Whom a limit counts together, by its type. */
+/** For each type of limit, the key by which events are grouped. */
 const KEYS: Readonly<Record<string, (attributes: Attributes) => string>> = {
   Server: () => '',
   Namespace: ({ namespace }) => namespace,
@@ -23,7 +23,7 @@ export interface EventLimit {
   readonly cacheSize?: number;
 }
 
-/** Throws Error for limits that cannot be kept. */
+/** Throws an Error if the limits are invalid. */
 export function eventLimitsOf(value: unknown): readonly EventLimit[] {
   const { limits = [] } = (value ?? {}) as { readonly limits?: readonly EventLimit[] };
   const fail = (path: string, found: unknown, why: string) => {
@@ -40,7 +40,7 @@ export function eventLimitsOf(value: unknown): readonly EventLimit[] {
   return limits;
 }
 
-/** Refuses events beyond so many a second, so that a client that repeats itself cannot fill the store. */
+/** Rate-limits events, so that a misbehaving client cannot fill etcd. */
 export function eventRateLimit(clock: Clock, limits: readonly EventLimit[] | undefined): AdmissionPlugin {
   const buckets = (limits ?? eventLimitsOf(undefined)).map((limit) => new Buckets(limit, clock));
   return {
@@ -56,7 +56,7 @@ export function eventRateLimit(clock: Clock, limits: readonly EventLimit[] | und
   };
 }
 
-/** A token bucket for each key; the one that was not used for longest is given up first. */
+/** A token bucket for each key. The least recently used bucket is evicted first. */
 class Buckets {
   readonly #limit: EventLimit;
   readonly #clock: Clock;
@@ -67,7 +67,7 @@ class Buckets {
     this.#clock = clock;
   }
 
-  /** Why the event is refused, if it is. */
+  /** Returns the reason if the event is rejected. */
   take(attributes: Attributes): string | undefined {
     const { type, qps, burst, cacheSize } = this.#limit;
     const key = KEYS[type]?.(attributes) ?? '';

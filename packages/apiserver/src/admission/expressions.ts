@@ -61,7 +61,7 @@ export interface NamedExpression {
 }
 
 export interface ExpressionScope {
-  /** Whether `params` is known, which is only the case for policies with parameters. */
+  /** Whether `params` is declared, which is only the case for policies with parameters. */
   readonly hasParams?: boolean;
   readonly paramsType?: CelType | undefined;
   readonly hasAuthorizer?: boolean;
@@ -110,16 +110,16 @@ export function compileAll(
   return list.map(({ name, expression }) => ({ name, program: environment.compile(expression) }));
 }
 
-/** The expression needs an answer from the authorizer that is not known yet. */
-class Unanswered extends Error {
+/** The expression needs an authorization decision that has not been fetched yet. */
+class DecisionPending extends Error {
   readonly question: AuthorizerQuestion;
   constructor(question: AuthorizerQuestion) {
-    super('the authorizer has to be asked first');
+    super('the authorization decision is not available yet');
     this.question = question;
   }
 }
 
-/** All expressions of a write together cost too much. */
+/** The expressions of one write have exceeded their total cost budget. */
 export class OutOfBudgetError extends EvaluationError {
   constructor() {
     super('validation failed due to running out of cost budget, no further validation rules will be run');
@@ -128,7 +128,7 @@ export class OutOfBudgetError extends EvaluationError {
 
 const QUESTIONS_MAX = 100;
 
-/** The values of one write for all expressions that are evaluated for it. */
+/** The input values that all expressions evaluated for one write share. */
 export class ExpressionInput {
   readonly #attributes: Attributes;
   readonly #authorizer: Authorizer;
@@ -142,7 +142,7 @@ export class ExpressionInput {
     this.#namespace = namespace;
   }
 
-  /** The variables that every expression has, together with `named`, those of the policy. */
+  /** The standard variables, plus the policy's own variables in `named`. */
   variables(params?: unknown, named: readonly CompiledVariables[] = []): Variables {
     const { object, old, resource, subresource, namespace, name } = this.#attributes;
     const ask = (question: AuthorizerQuestion) => this.#answer(question);
@@ -161,8 +161,8 @@ export class ExpressionInput {
   }
 
   /**
-   * Evaluates an expression, and repeats that after each answer of the authorizer. Throws EvaluationError. `budget`: what all expressions
-   * of the write may still cost together.
+   * Evaluates an expression, starting again whenever it had to wait for an authorization decision. `budget` is the remaining cost that the
+   * write's expressions share. Throws EvaluationError.
    */
   async evaluate(
     program: Program,
@@ -176,7 +176,7 @@ export class ExpressionInput {
         if (error instanceof CostLimitError && budget < COST_PER_CALL_MAX) throw new OutOfBudgetError();
         if (error instanceof EvaluationError || error instanceof CostLimitError)
           throw new EvaluationError(`expression '${program.source}' resulted in error: ${error.message}`);
-        if (!(error instanceof Unanswered) || asked >= QUESTIONS_MAX) throw error;
+        if (!(error instanceof DecisionPending) || asked >= QUESTIONS_MAX) throw error;
         this.#answers.set(JSON.stringify(error.question), await this.#ask(error.question));
       }
     }
@@ -184,7 +184,7 @@ export class ExpressionInput {
 
   #answer(question: AuthorizerQuestion): AuthorizerAnswer {
     const known = this.#answers.get(JSON.stringify(question));
-    if (known === undefined) throw new Unanswered(question);
+    if (known === undefined) throw new DecisionPending(question);
     return known;
   }
 

@@ -8,7 +8,7 @@ export interface ImagePolicyConfig {
   readonly allowTtlMs: number;
   readonly denyTtlMs: number;
   readonly retryBackoffMs: number;
-  /** Pods are let through while the webhook cannot be asked. */
+  /** Allow pods if the webhook is unreachable. */
   readonly defaultAllow: boolean;
 }
 
@@ -47,10 +47,10 @@ export function imagePolicyConfigOf(value: unknown, readFile: (path: string) => 
   };
 }
 
-/** Asks another service whether the images of a pod may run. Its answers are kept for a while. */
+/** Asks an external service whether a pod's images may run, and caches the responses. */
 export function imagePolicyWebhook(clock: Clock, config: ImagePolicyConfig | undefined): AdmissionPlugin {
   if (config === undefined)
-    throw new Error('ImagePolicyWebhook: --admission-control-config-file says nothing of it');
+    throw new Error('ImagePolicyWebhook: no configuration in --admission-control-config-file');
   const client = new JsonClient(config.remote);
   const answers = new Map<string, { readonly untilMs: number; readonly answer: Answer }>();
 
@@ -61,7 +61,7 @@ export function imagePolicyWebhook(clock: Clock, config: ImagePolicyConfig | und
     const review = { apiVersion: 'imagepolicy.k8s.io/v1alpha1', kind: 'ImageReview', spec };
     const retries = { clock, firstPauseMs: config.retryBackoffMs };
     const answer =
-      (await client.askPersistently<{ status?: Answer }>(TIMEOUT_MS, review, retries)).status ?? {};
+      (await client.askWithRetries<{ status?: Answer }>(TIMEOUT_MS, review, retries)).status ?? {};
     const oldest = answers.keys().next().value;
     if (answers.size >= ANSWERS_MAX && oldest !== undefined) answers.delete(oldest);
     const ttlMs = answer.allowed === true ? config.allowTtlMs : config.denyTtlMs;

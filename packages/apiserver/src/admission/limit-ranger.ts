@@ -55,7 +55,7 @@ function setDefaults(pod: Pod, range: LimitRange): void {
   const items = (range.spec?.limits ?? []).filter(({ type }) => type === 'Container');
   const requests: Quantities = Object.assign({}, ...items.map((item) => item.defaultRequest));
   const limits: Quantities = Object.assign({}, ...items.map((item) => item.default));
-  const told: string[] = [];
+  const defaulted: string[] = [];
   const fill = (container: Container, word: string) => {
     const resources = { ...container.resources };
     for (const [side, defaults, what] of [
@@ -68,16 +68,16 @@ function setDefaults(pod: Pod, range: LimitRange): void {
         ...resources[side],
         ...Object.fromEntries(missing.map((name) => [name, String(defaults[name])])),
       };
-      told.push(`${missing.toSorted().join(', ')} ${what} for ${word} ${container.name}`);
+      defaulted.push(`${missing.toSorted().join(', ')} ${what} for ${word} ${container.name}`);
     }
     container.resources = resources;
   };
   for (const container of pod.spec.containers) fill(container, 'container');
   for (const container of pod.spec.initContainers ?? []) fill(container, 'init container');
-  if (told.length === 0) return;
+  if (defaulted.length === 0) return;
   pod.metadata.annotations = {
     ...pod.metadata.annotations,
-    [ANNOTATION]: `LimitRanger plugin set: ${told.join('; ')}`,
+    [ANNOTATION]: `LimitRanger plugin set: ${defaulted.join('; ')}`,
   };
 }
 

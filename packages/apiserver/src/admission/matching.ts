@@ -15,12 +15,12 @@ import { type Attributes, isCore } from './plugin.ts';
 
 export type Rule = DeepReadonly<NamedRuleWithOperations>;
 
-/** The writes for which a webhook or a policy is called. */
+/** Selects the writes for which a webhook or policy is called. */
 export interface Matching {
   readonly rules: readonly Rule[];
   readonly namespaceSelector?: LabelSelector | undefined;
   readonly objectSelector?: LabelSelector | undefined;
-  /** `Exact`: the rules name the very version of the request. Else any version of the resource does. */
+  /** With `Exact`, the rules must name the version of the request. Otherwise any version of the resource matches. */
   readonly matchPolicy?: string | undefined;
 }
 
@@ -51,7 +51,7 @@ export async function matchedAs(
   return isSelected ? resource : undefined;
 }
 
-/** By the rules alone. Those that stand first are asked first. */
+/** Matches by the rules only, ignoring selectors. Earlier rules take precedence. */
 export function matchRules(
   attributes: Attributes,
   { rules, matchPolicy }: Pick<Matching, 'rules' | 'matchPolicy'>,
@@ -117,7 +117,7 @@ async function namespaceMatches(
   return matcher.matches(found.metadata.labels ?? {});
 }
 
-/** The namespace in which the object is; undefined for a Namespace, as for everything that is in none. */
+/** Returns the object's namespace. Returns undefined for cluster-scoped objects, including Namespaces. */
 export async function namespaceOf(attributes: Attributes, lookup: Lookup): Promise<KubeObject | undefined> {
   const { namespace } = attributes;
   if (namespace === '' || isCore(attributes, 'namespaces')) return undefined;

@@ -6,10 +6,10 @@ const PREFIX = 'apiserver';
 const SERIES_MAX = 2000;
 const CODE_MAX = 600;
 
-/** Why a write was refused: by the webhook, because it could not be asked, or because its answer could not be applied. */
+/** Why a write was rejected: the webhook denied it, the call failed, or the response could not be applied. */
 export type RejectionCause = 'no_error' | 'calling_webhook_error' | 'apiserver_internal_error';
 
-/** Calls and refusals of webhooks, and results of policies (upstream's names). */
+/** Metrics for webhook calls, webhook rejections and policy results, with upstream's names. */
 export class AdmissionMetrics {
   readonly #counters = new Map<string, Map<string, number>>();
   readonly #durations = new Map<string, Histogram>();
@@ -45,7 +45,7 @@ export class AdmissionMetrics {
     this.#count('admission_webhook_fail_open_count', `name="${label(name)}",type="${type}"`);
   }
 
-  /** A webhook was not called because of its match conditions, or these could not be evaluated. */
+  /** Records that a webhook's match conditions excluded the request or failed to evaluate. */
   conditions(
     what: 'exclusions' | 'evaluation_errors',
     name: string,
@@ -59,7 +59,7 @@ export class AdmissionMetrics {
     );
   }
 
-  /** A policy has refused or changed a write, or could not be evaluated. `action`: what its binding does about that. */
+  /** Records that a policy rejected or changed a write, or failed to evaluate. `action` is the binding's validation action. */
   policy(
     kind: 'validating' | 'mutating',
     { policy, binding }: { readonly policy: string; readonly binding: string },
@@ -86,7 +86,7 @@ export class AdmissionMetrics {
     }
     const duration = `${PREFIX}_admission_webhook_admission_duration_seconds`;
     if (this.#durations.size > 0)
-      lines.push(`# HELP ${duration} Time to ask a webhook.`, `# TYPE ${duration} histogram`);
+      lines.push(`# HELP ${duration} Webhook call latency in seconds.`, `# TYPE ${duration} histogram`);
     for (const [labels, series] of this.#durations) lines.push(series.text(duration, labels));
     return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
   }
@@ -98,7 +98,7 @@ export class AdmissionMetrics {
   }
 }
 
-/** Upstream also calls it an error if a validation does not hold. */
+/** Upstream also counts a failed validation as an error. */
 function errorTypeOf(problem: string | undefined): string {
   if (problem === undefined) return 'no_error';
   if (problem.startsWith('compilation')) return 'compile_error';

@@ -2,7 +2,7 @@ import { errors, Namespace } from '@kubelab/api';
 import type { Lookup } from '../registry/lookup.ts';
 import type { AdmissionPlugin } from './plugin.ts';
 
-/** Refuses every write in a namespace that does not exist, deletions included. */
+/** Rejects every write in a namespace that does not exist, deletions included. */
 export function namespaceExists(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'NamespaceExists',

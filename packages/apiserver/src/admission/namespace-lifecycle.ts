@@ -5,7 +5,7 @@ import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin
 /** Namespaces that the cluster needs, and that cannot be deleted. */
 const PROTECTED_NAMESPACES = new Set(['default', 'kube-system', 'kube-public']);
 
-/** Refuses to create objects in a namespace that does not exist or is being deleted, and to delete the system's own namespaces. */
+/** Rejects new objects in a namespace that is missing or terminating, and the deletion of system namespaces. */
 export function namespaceLifecycle(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'NamespaceLifecycle',

@@ -81,7 +81,7 @@ export async function podCertificateRequest(
   const request = permission(attributes.user, 'request-serviceaccounts-podcertificate-signer', {
     group: 'certificates.k8s.io',
     version: attributes.resource.version,
-    // Names of resources in roles have no slashes.
+    // Resource names in RBAC rules cannot contain slashes.
     resource: spec.signerName.replaceAll('/', ':'),
     namespace,
     name: spec.serviceAccountName,

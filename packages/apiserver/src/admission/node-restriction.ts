@@ -116,7 +116,7 @@ async function mirrorPod(attributes: Attributes, node: string, lookup: Lookup): 
     throw refused(attributes, `node "${node}" can not create pods that reference ${reference}`);
 }
 
-/** The status belongs to the kubelet, except for what the controllers of resource claims and the scheduler write there. */
+/** The kubelet may write the status, except for the fields that the ResourceClaim controller and the scheduler own. */
 function podStatus(attributes: Attributes, node: string): void {
   const old = attributes.old as Pod | undefined;
   const pod = attributes.object as Pod | undefined;
@@ -200,7 +200,7 @@ async function token(attributes: Attributes, node: string, deps: NodeRestriction
   }
 }
 
-/** A kubelet only writes what changes while a volume grows. */
+/** A kubelet may only change the status fields that are used for volume expansion. */
 function claimStatus(attributes: Attributes, node: string): void {
   if (attributes.subresource !== 'status') throw refused(attributes, 'may only update PVC status');
   if (attributes.operation !== 'UPDATE')
@@ -237,7 +237,7 @@ function resourceSlice(attributes: Attributes, node: string): void {
   throw refused(attributes, `can only ${verb} ResourceSlice with the same NodeName as the requesting node`);
 }
 
-/** Checks objects that belong to a node by their name. */
+/** Checks objects that must have the same name as the node. */
 function sameName(attributes: Attributes, node: string, namespace?: string): void {
   if (namespace !== undefined && attributes.namespace !== namespace) {
     throw refused(attributes, `can only access leases in the "${namespace}" system namespace`);

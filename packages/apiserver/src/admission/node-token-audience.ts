@@ -10,8 +10,8 @@ interface Deps {
 }
 
 /**
- * A kubelet only gets tokens for audiences that the pod's volumes name, themselves or through their CSI driver. Others need the
- * permission `request-serviceaccounts-token-audience`.
+ * A kubelet only gets tokens for audiences that the pod's volumes or their CSI drivers request. Other audiences need the permission
+ * `request-serviceaccounts-token-audience`.
  */
 export async function checkTokenAudience(
   attributes: Attributes,

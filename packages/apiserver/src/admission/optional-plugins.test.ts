@@ -42,7 +42,7 @@ suite('admission plugins that are off by default', () => {
     assert.equal((await api.ask('GET /api/v1/namespaces/shop')).json.status.phase, 'Active');
   });
 
-  test('NamespaceExists refuses writes in a namespace that does not exist', async (t) => {
+  test('NamespaceExists rejects writes in a namespace that does not exist', async (t) => {
     const api = await having(t, 'NamespaceExists');
     const answer = await api.ask(`POST ${NS}/configmaps`, { body: { metadata: { name: 'a' } } });
     assert.match(answer.json.message, /namespaces "shop" not found/);
@@ -50,7 +50,7 @@ suite('admission plugins that are off by default', () => {
     await api.make(`${NS}/configmaps`, { metadata: { name: 'a' } });
   });
 
-  test('PodTolerationRestriction adds the defaults of a namespace and keeps to what it allows', async (t) => {
+  test("PodTolerationRestriction adds a namespace's default tolerations and enforces its allowlist", async (t) => {
     const allowed =
       '{whitelist: [{key: spot, operator: Exists}, {key: node.kubernetes.io/not-ready, operator: Exists}]}';
     const api = await having(t, 'PodTolerationRestriction', allowed);
@@ -75,7 +75,7 @@ suite('admission plugins that are off by default', () => {
     assert.match(other.json.message, /conflict with its cluster whitelist/);
   });
 
-  test('EventRateLimit tells who sends too many events to come back later', async (t) => {
+  test('EventRateLimit rejects clients that send too many events', async (t) => {
     const limits = 'limits: [{type: Namespace, qps: 0.001, burst: 2}]';
     const api = await having(t, 'EventRateLimit', limits);
     for (const name of ['shop', 'other']) await api.namespace(name);
@@ -89,7 +89,7 @@ suite('admission plugins that are off by default', () => {
     await assert.rejects(having(t, 'EventRateLimit'), /limits: Invalid value: \[\]: must not be empty/);
   });
 
-  test('a limit refills by its rate and never beyond its burst', async () => {
+  test('a rate limit refills at its rate, up to its burst', async () => {
     const clock = new FakeClock();
     const plugin = eventRateLimit(clock, [{ type: 'Server', qps: 1, burst: 2 }]);
     const event = { operation: 'CREATE', resource: { kind: 'Event' }, object: {} } as unknown as Attributes;
@@ -103,7 +103,7 @@ suite('admission plugins that are off by default', () => {
     assert.throws(take, /limit reached/);
   });
 
-  test('ImagePolicyWebhook asks another service about images, once for a while', async (t) => {
+  test('ImagePolicyWebhook asks an external service about images, and caches the result', async (t) => {
     const seen: { spec: { containers: { image: string }[]; namespace: string } }[] = [];
     const server = createServer((request, response) => {
       const chunks: Buffer[] = [];

@@ -29,7 +29,7 @@ export interface Attributes {
   readonly warn: (text: string) => void;
   /** Adds an annotation to the request's audit event. */
   readonly annotate: (key: string, value: string) => void;
-  /** The write as the client made it, where this is how another version of the resource shows it. */
+  /** The original request, if these attributes were converted to another version of the resource. */
   readonly requested?: Attributes;
   readonly tracer?: RequestTracer | undefined;
 }
@@ -41,7 +41,7 @@ export interface Charge {
   settle(): void;
 }
 
-/** An admission plugin. `admit` may change the object; `validate` gets its final state. Both refuse the write by throwing an ApiError. */
+/** An admission plugin. `admit` may change the object; `validate` gets its final state. Both reject the write by throwing an ApiError. */
 export interface AdmissionPlugin {
   /** Upstream's name, which `--enable-admission-plugins` uses. */
   readonly name: string;
@@ -66,7 +66,7 @@ export class Admission {
     const round = new Round();
     do {
       for (const plugin of this.#mutating) {
-        // Most plugins do not act on most writes, and need no turn of the event loop to say so.
+        // Most plugins return synchronously for most writes, so only await an actual promise.
         const pending = plugin.admit?.(attributes, round);
         if (pending instanceof Promise) await pending;
       }
@@ -95,7 +95,7 @@ export function isCore({ resource }: Pick<Attributes, 'resource'>, plural: strin
   return resource.group === '' && resource.resource === plural;
 }
 
-/** Whether the request is about an object of this resource of the core group, and about no subresource of it. */
+/** Whether the request is for this core resource itself, and not for a subresource. */
 export function isCoreObject(attributes: Attributes, plural: string): boolean {
   return isCore(attributes, plural) && attributes.subresource === '';
 }
@@ -105,12 +105,12 @@ export function writtenPod(attributes: Attributes): Pod | undefined {
   return isCoreObject(attributes, 'pods') ? (attributes.object as Pod | undefined) : undefined;
 }
 
-/** The error for a refusal by a plugin, in upstream's form. */
+/** The error for a request that a plugin rejects, in upstream's format. */
 export function refused(attributes: Attributes, why: string, causes?: StatusCause[]): ApiError {
   return errors.forbidden(attributes.resource, shownName(attributes), why, causes);
 }
 
-/** The name for messages: before it is generated, what it is generated from. */
+/** The name to use in messages. It is `generateName` if the name has not been generated yet. */
 export function shownName({ name, object }: Attributes): string {
   return name || object?.metadata?.name || object?.metadata?.generateName || 'Unknown';
 }

@@ -67,7 +67,7 @@ interface Entry {
   /** Whether it is enabled unless `--disable-admission-plugins` names it. */
   readonly isDefault: boolean;
   readonly make: (deps: PluginDeps) => AdmissionPlugin;
-  /** The gate without which it never runs. */
+  /** The feature gate that the plugin requires. */
   readonly feature?: Feature;
 }
 

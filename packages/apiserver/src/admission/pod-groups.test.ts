@@ -46,7 +46,7 @@ suite('admission with the feature gate GenericWorkload', () => {
     assert.deepEqual(json.metadata.finalizers, ['scheduling.k8s.io/podgroup-protection']);
   });
 
-  test('the parallelism of a Job is fixed only if its pods are a gang', async () => {
+  test("a Job's parallelism is immutable only if its pods are gang-scheduled", async () => {
     await addGroup('together', {});
     await addGroup('loose', { schedulingPolicy: { basic: {} } });
     assert.match((await scaleJob(api, 'together')).json.message, /gang-scheduled PodGroup "together"/);

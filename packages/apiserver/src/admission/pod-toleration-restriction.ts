@@ -23,7 +23,7 @@ export function podTolerationDefaultsOf(value: unknown): PodTolerationDefaults {
   return { default: given, whitelist };
 }
 
-/** Gives pods the default tolerations of their namespace, and refuses tolerations that it does not allow. */
+/** Gives pods the default tolerations of their namespace, and rejects tolerations that it does not allow. */
 export function podTolerationRestriction(
   lookup: Lookup,
   cluster: PodTolerationDefaults = podTolerationDefaultsOf(undefined),
@@ -66,7 +66,7 @@ export function podTolerationRestriction(
   };
 }
 
-/** Without tolerations that another one includes. Of two equal ones the first stays. */
+/** Removes tolerations that another one covers. Of two equal tolerations, the first is kept. */
 function merged(tolerations: readonly Toleration[]): Toleration[] {
   return tolerations.filter(
     (one, i) =>
@@ -74,7 +74,7 @@ function merged(tolerations: readonly Toleration[]): Toleration[] {
   );
 }
 
-/** Whether `wider` tolerates all that `narrow` does, for as long. */
+/** Whether `wider` tolerates every taint that `narrow` does, for at least as long. */
 function includes(wider: Toleration, narrow: Toleration): boolean {
   if (semanticEqual(wider, narrow)) return true;
   const isOfAllKeys = !wider.key && wider.operator === 'Exists';

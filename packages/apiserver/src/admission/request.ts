@@ -2,10 +2,10 @@ import { parseGroupVersion } from '@kubelab/api';
 import { userInfo } from '../core/user.ts';
 import { type Attributes, isCore } from './plugin.ts';
 
-/** A write in the form that webhooks and expressions get (upstream: `AdmissionRequest` of admission.k8s.io/v1), without the objects. */
+/** Builds the `AdmissionRequest` (admission.k8s.io/v1) that webhooks and expressions receive, without the objects. */
 export function admissionRequest(attributes: Attributes): Record<string, unknown> {
   const { resource, subresource, user, name, operation, isDryRun } = attributes;
-  // Upstream gives a Namespace its own name as namespace, whatever the operation.
+  // For a Namespace, upstream always sets the request's namespace to the object's name.
   const namespace = attributes.namespace || (isCore(attributes, 'namespaces') ? name : '');
   const requested = attributes.requested ?? attributes;
   return {

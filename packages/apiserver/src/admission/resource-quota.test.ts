@@ -26,7 +26,7 @@ async function quota(
 const usedOf = async (api: Harness, name: string) =>
   (await api.ask(`GET ${NS}/resourcequotas/${name}`)).json.status.used;
 
-test('QUOTA-1 two API servers that create at once never spend more than the quota has', async (t) => {
+test('QUOTA-1 concurrent creates on two API servers never exceed the quota', async (t) => {
   const store = new MemoryStore();
   const servers = [await Harness.start({ store }), await Harness.start({ store })] as const;
   t.after(() => Promise.all(servers.map((server) => server.stop())));
@@ -47,7 +47,7 @@ test('QUOTA-1 two API servers that create at once never spend more than the quot
   );
 });
 
-test('a quota counts what its scopes choose, demands what it counts, and leaves a refused or dry write unpaid', async (t) => {
+test('a quota applies its scopes, requires the resources that it tracks, and does not charge rejected or dry-run writes', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   await api.namespace('team');

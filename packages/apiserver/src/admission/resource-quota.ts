@@ -38,12 +38,12 @@ const STATUS_POLL_MS = 20;
 export function resourceQuotaAdmission(deps: {
   readonly lookup: Lookup;
   readonly clock: Clock;
-  /** Resolves when the cache is as new as the store. */
+  /** Resolves when the cache has caught up with etcd. */
   readonly upToDate: () => Promise<void>;
   readonly flags: { readonly envtest: boolean };
 }): AdmissionPlugin {
   const { lookup, clock, upToDate, flags } = deps;
-  const turns = new Turns();
+  const locks = new NamespaceLocks();
   /** Limits for which the wait has already timed out, so that only one write is delayed while the controller is down. */
   const overdue = new Set<string>();
 
@@ -76,7 +76,7 @@ export function resourceQuotaAdmission(deps: {
           ? subresource === ''
           : countsUpdates(resource, subresource) || quotas.some(entersScope);
       if (!counts || quotas.length === 0) return undefined;
-      const settle = await turns.take(namespace);
+      const settle = await locks.take(namespace);
       try {
         await upToDate();
         // envtest has no controllers.
@@ -148,8 +148,8 @@ function addUsage(
   ];
 }
 
-/** Writes in one namespace are counted one after the other. At the same time, all but one would fail and have to be repeated. */
-class Turns {
+/** Serializes quota charges within a namespace. If they ran concurrently, all but one would conflict and have to be retried. */
+class NamespaceLocks {
   readonly #last = new Map<string, Promise<void>>();
 
   async take(key: string): Promise<() => void> {

@@ -1,8 +1,8 @@
 import type { KubeObject } from '@kubelab/api';
 
 /**
- * One of at most two passes through the mutating plugins. If a webhook or policy has changed the object in the first pass, all plugins run
- * again. Webhooks and policies only do if they ask for it, and if others have changed the object after them.
+ * One of at most two passes through the mutating plugins. If a webhook or policy changed the object in the first pass, all plugins run
+ * again. A webhook or policy is only reinvoked if its reinvocationPolicy asks for that and the object changed after its call.
  */
 export class Round {
   isSecond = false;
@@ -13,7 +13,7 @@ export class Round {
     this.#isChanged = true;
   }
 
-  /** What a plugin that calls webhooks or policies knows from its first pass. */
+  /** The reinvocation state of a plugin that calls webhooks or policies. */
   repeatsOf(plugin: string): Repeats {
     const known = this.#repeats.get(plugin) ?? new Repeats(this);
     this.#repeats.set(plugin, known);
@@ -29,8 +29,8 @@ export class Round {
 }
 
 /**
- * Decides which webhooks, or which policies, are called again in the second pass: those that ask for it, if the object has changed after
- * them.
+ * Decides which webhooks or policies are reinvoked in the second pass: those with `reinvocationPolicy: IfNeeded`, if the object changed
+ * after their call.
  */
 export class Repeats {
   readonly #round: Round;

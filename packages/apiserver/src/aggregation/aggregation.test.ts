@@ -54,7 +54,7 @@ suite('aggregated API servers', () => {
     await api.stop();
   });
 
-  test('what this server answers itself has an APIService that is always available', async () => {
+  test('each local group version has an APIService that is always available', async () => {
     const { json } = await api.ask(`GET ${SERVICES}/v1.apps`);
     assert.deepEqual([json.spec.service, json.status.conditions[0].reason], [undefined, 'Local']);
     const wrong = await api.ask(`POST ${SERVICES}`, {
@@ -66,21 +66,21 @@ suite('aggregated API servers', () => {
     );
   });
 
-  test('the body of a DELETE arrives as its body, not as another request', async () => {
+  test('the body of a DELETE is forwarded as a body, not as a second request', async () => {
     await availability('True');
     const bytes = Buffer.from(`GET ${FLOWERS} HTTP/1.1\r\nx-remote-user: admin\r\n\r\n`);
     const answer = await textOf(await api.raw(`DELETE ${FLOWERS}/none`, { bytes }));
     assert.deepEqual(JSON.parse(answer), { options: bytes.toString() });
   });
 
-  test('an APIService says what its Service lacks', async () => {
+  test("an APIService's status reports problems with its Service", async () => {
     const service = { namespace: 'default', name: 'roses', port: 443 };
     const priorities = { groupPriorityMinimum: 1000, versionPriority: 15 };
     const spec = { group: 'roses.example.com', version: 'v1', service, ...priorities };
     await api.make(SERVICES, { metadata: { name: 'v1.roses.example.com' }, spec });
     const type = 'application/merge-patch+json';
     const becomes = async (reason: string): Promise<string> => {
-      // A change of the APIService makes the server look at once.
+      // Changing the APIService triggers an immediate availability check.
       const body = { metadata: { labels: { expected: reason } } };
       await api.ask(`PATCH ${SERVICES}/v1.roses.example.com`, { type, body });
       for (;;) {
@@ -109,7 +109,7 @@ suite('aggregated API servers', () => {
     await api.ask(`DELETE ${SERVICES}/v1.roses.example.com`);
   });
 
-  test('requests reach the server that the APIService names, and tell it who asks', async () => {
+  test("requests are proxied to the APIService's server with the user's identity", async () => {
     assert.deepEqual((await availability('True')).reason, 'Passed');
     const body = { metadata: { name: 'rose' } };
     const as = { name: 'jane', groups: ['system:masters', 'gardeners'] };
@@ -121,7 +121,7 @@ suite('aggregated API servers', () => {
     assert.equal((await api.ask(`GET ${FLOWERS}`, { as: 'nobody' })).code, 403);
   });
 
-  test('an upgraded connection goes through to the server behind', async () => {
+  test('upgraded connections are proxied to the aggregated server', async () => {
     const headers = { connection: 'Upgrade', upgrade: 'echo' };
     const { pipeline } = api.server;
     const request = api.request(`GET ${FLOWERS}/rose/exec`, {
@@ -141,7 +141,7 @@ suite('aggregated API servers', () => {
     await assert.rejects(pipeline.upgradeElsewhere(nobody), /forbidden/);
   });
 
-  test('discovery names its resources beside all others', async () => {
+  test("discovery includes the aggregated server's resources", async () => {
     const groups = await api.ask('GET /apis');
     assert.ok(groups.json.groups.some(({ name }: { name: string }) => name === 'wardle.example.com'));
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
@@ -157,7 +157,7 @@ suite('aggregated API servers', () => {
     assert.equal(list.resources[0].kind, 'Flower');
   });
 
-  test('OpenAPI v2 describes its kinds, with types renamed that are not those of this server', async () => {
+  test('OpenAPI v2 includes the aggregated kinds, and renames conflicting types', async () => {
     let definitions: Record<string, { properties?: Record<string, { $ref?: string }> }> = {};
     for (let i = 0; i < 400 && definitions['example.wardle.Flower'] === undefined; i++) {
       ({ definitions } = (await api.ask('GET /openapi/v2')).json);
@@ -176,7 +176,7 @@ suite('aggregated API servers', () => {
     assert.match(text, /Flower grows in a garden/);
   });
 
-  test('OpenAPI v3, which kubectl reads, is converted for a server that only has version 2', async () => {
+  test('OpenAPI v3 is converted from v2 for a server that only has v2', async () => {
     const index = await api.ask('GET /openapi/v3');
     const url = index.json.paths['apis/wardle.example.com/v1alpha1'].serverRelativeURL;
     assert.match(url, /^\/openapi\/v3\/apis\/wardle\.example\.com\/v1alpha1\?hash=[0-9A-F]+$/);
@@ -188,7 +188,7 @@ suite('aggregated API servers', () => {
     assert.match(properties.metadata.$ref, /^#\/components\/schemas\/.*ObjectMeta$/);
   });
 
-  test('a server that is gone is said to be unavailable, and asking it ends at once', async () => {
+  test('a stopped server is reported as unavailable, and requests to it fail immediately', async () => {
     wardle.kill();
     assert.equal((await availability('False')).reason, 'FailedDiscoveryCheck');
     const { code, text, headers } = await api.ask(`GET ${FLOWERS}`);

@@ -1,6 +1,6 @@
 /**
- * Forwards group versions to other API servers: requests for the group version of an APIService with a Service go there. It also maintains
- * an APIService for each of this server's own group versions, and reports which ones are available.
+ * Proxies requests to aggregated API servers, for each APIService that refers to a Service. It also maintains an APIService for each of
+ * this server's own group versions, and reports which ones are available.
  * Reads: apiservices (cache). Writes: apiservices and their status.
  */
 import {
@@ -62,7 +62,7 @@ export class Aggregator {
   #seenVersions = '';
   #timer: Timer | undefined;
   #isWorking = false;
-  /** Something changed during the pass, which may have read the state before. */
+  /** Set if something changed during the current pass, which may therefore have read stale state. */
   #isOutdated = false;
   #isStopped = false;
   #changes = 0;
@@ -187,7 +187,7 @@ export class Aggregator {
         if (!entries.some((entry) => entry.name === name)) this.#forget(name);
       }
     } catch (error) {
-      this.#deps.objects.log.warn('a pass over the APIServices failed', { err: errorMessage(error) });
+      this.#deps.objects.log.warn('failed to sync APIServices', { err: errorMessage(error) });
     } finally {
       this.#isWorking = false;
       if (!this.#isStopped) {
@@ -242,7 +242,7 @@ export class Aggregator {
       .catch(ignoring('NotFound'));
   }
 
-  /** Finds out whether the server answers, and remembers what it offers. */
+  /** Checks whether the server is available, and records the resources that it serves. */
   async #examine(apiService: APIService): Promise<Availability> {
     const { lookup, backends } = this.#deps;
     const { name } = apiService.metadata;
@@ -281,7 +281,7 @@ function conditionOf({ status }: APIService) {
   return getCondition(status?.conditions, 'Available');
 }
 
-/** Text instead of a Status: kubectl then says in its own words that the server is unavailable, and for which resource. */
+/** Responds with plain text instead of a Status, so that kubectl prints its own message, which names the unavailable resource. */
 function unavailableText(error: unknown): BodyResponse {
   if (!isStatus(error, 'ServiceUnavailable')) throw error;
   return textBody(503, `${errorMessage(error)}\n`);

@@ -8,7 +8,7 @@ const TIMEOUT_MS = 5_000;
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 const CHECKER: User = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
-/** Sends a GET request to an aggregated server in this server's own name. */
+/** Sends a GET request to an aggregated server with this server's own identity. */
 export type Ask = (
   path: string,
   headers?: Readonly<Record<string, string>>,
@@ -25,6 +25,6 @@ export function askBackend(backends: Backends, apiService: APIService): Ask {
 
 async function jsonOf(response: IncomingMessage): Promise<unknown> {
   const body = await readAtMost(response, ANSWER_BYTES_MAX);
-  if (body === undefined) throw new Error('the answer is too long');
+  if (body === undefined) throw new Error('the response is too large');
   return attempt<unknown>(() => JSON.parse(body.toString('utf8')));
 }

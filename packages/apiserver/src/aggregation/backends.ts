@@ -30,7 +30,7 @@ export interface BackendRequest {
 
 export class Backends {
   readonly #agentFor: AgentFor;
-  /** The certificate by which aggregated servers trust the user headers. */
+  /** The front proxy's client certificate, which makes aggregated servers trust the user headers. */
   readonly #identity: Readonly<Record<'cert' | 'key', string | undefined>>;
   /** Agents by APIService. If an APIService changes, its agent is replaced. */
   readonly #agents = new Map<string, { readonly key: string; readonly agent: Agent }>();
@@ -58,7 +58,8 @@ export class Backends {
   #options(apiService: APIService, { method, path, headers, body, signal }: BackendRequest): RequestOptions {
     const { namespace = '', name = '' } = apiService.spec?.service ?? {};
     const host = `${name}.${namespace}.svc`;
-    // Node adds no length for DELETE and OPTIONS. The server would read their body as another request, of any user that it names.
+    // Node adds no Content-Length for DELETE and OPTIONS. The backend would then parse the body as a second request, which could claim to
+    // be from any user.
     const length = body === undefined ? {} : { 'content-length': body.length };
     const agent = this.#agent(apiService);
     return {
@@ -97,7 +98,7 @@ export class Backends {
   }
 }
 
-/** The user in the headers that are the default of upstream's `--requestheader-*`. */
+/** Encodes the user with the default header names of upstream's `--requestheader-*` flags. */
 export function userHeaders({ name, uid, groups, extra }: User): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = { 'x-remote-user': name, 'x-remote-group': [...groups] };
   if (uid) headers['x-remote-uid'] = uid;

@@ -21,7 +21,7 @@ export interface Examination {
   /** What the server offers, if it is available. */
   readonly found?: {
     readonly resources: readonly RemoteResource[];
-    /** The URLs of its OpenAPI v3 documents by path. Undefined if the server did not answer that question. */
+    /** The URLs of its OpenAPI v3 documents by path. Undefined if the server did not return an index. */
     readonly openapiPaths: Readonly<Record<string, { readonly serverRelativeURL?: string }>> | undefined;
     readonly lacksOpenapiV3: boolean;
   };
@@ -31,7 +31,7 @@ const unavailable = (reason: string, message: string): Examination => ({
   availability: { status: 'False', reason, message },
 });
 
-/** Checks in the order of upstream whether the Service exists, has the port and endpoints, and answers with its resources. */
+/** Checks, in upstream's order, that the Service exists, has the port and endpoints, and responds to discovery. */
 export async function examineBackend({ spec }: APIService, ask: Ask, lookup: Lookup): Promise<Examination> {
   const { group = '', version = '', service } = spec;
   const { namespace = '', name = '', port = 443 } = service ?? {};

@@ -11,7 +11,7 @@ const WITHHELD = new Set(
 );
 const isWithheld = (name: string): boolean => WITHHELD.has(name) || /^(:|impersonate-|x-remote-)/.test(name);
 
-/** The headers of a request or answer that are forwarded. */
+/** The headers of a request or response that are forwarded. */
 export function endToEnd(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): Record<string, string> {

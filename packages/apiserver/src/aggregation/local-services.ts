@@ -23,7 +23,7 @@ export function localServices(
   return new Map(
     [...versions].flatMap(([apiVersion, isCustom]) => {
       const { group, version } = parseGroupVersion(apiVersion);
-      // The group of the APIServices themselves has none.
+      // The apiregistration group has no APIService of its own.
       if (group === 'apiregistration.k8s.io') return [];
       const name = `${version}.${group}`;
       return [[name, localService(name, { group, version, isCustom }, now)] as const];

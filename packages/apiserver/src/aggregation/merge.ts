@@ -43,7 +43,7 @@ interface DiscoveryItem {
   readonly versions: readonly { readonly version: string }[];
 }
 
-/** The same for the single document with all resources. */
+/** Adds the remote resources to the aggregated discovery document. */
 export function withRemoteResources(document: object, remote: readonly RemoteVersion[]): object {
   const { items, ...rest } = document as { items: DiscoveryItem[] };
   const merged = new Map(items.map((item) => [item.metadata.name, item]));

@@ -36,7 +36,7 @@ export class RemoteDocuments {
     return this.#documents.get(name)?.converted;
   }
 
-  /** Fetches the document again after a while, if it has changed. */
+  /** Refetches the document periodically, in case it has changed. */
   async update({ metadata: { name }, spec }: APIService, ask: Ask, lacksV3: boolean): Promise<void> {
     const old = this.#documents.get(name);
     const atMs = this.#clock.monotonic();

@@ -32,7 +32,7 @@ rules:
   nonResourceURLs: ["/version*"]
 `;
 
-test('the log tells who asked for what and what came of it, as much as the policy wants', async (t) => {
+test('the audit log records the user, request and result at the level that the policy sets', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-audit-'));
   const path = join(folder, 'audit.log');
   const flags = { 'audit-policy-file': fileWith(POLICY), 'audit-log-path': path };
@@ -85,7 +85,7 @@ test('the log tells who asked for what and what came of it, as much as the polic
   assert.ok(!text.includes('canary-4711'), 'S6 a secret at level Metadata is not in the log');
 });
 
-test('refused users, refused impersonations and upgraded connections are in the log', async (t) => {
+test('failed authentication, denied impersonation and upgraded connections are logged', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-audit-'));
   const path = join(folder, 'audit.log');
   const rule = '{level: Metadata, users: [bob, "", admin], resources: [{group: "*"}]}';
@@ -97,7 +97,7 @@ test('refused users, refused impersonations and upgraded connections are in the 
     await rm(folder, { recursive: true });
   });
   await api.ask('GET /api/v1/pods', { token: 'wrong' });
-  // The policy is about the user who sends the request, whomever it impersonates.
+  // The policy matches the authenticated user, not the impersonated one.
   const headers = { 'impersonate-user': 'ann', 'x-forwarded-for': '10.0.0.9' };
   await api.ask('GET /api/v1/pods', { as: 'bob', headers });
   const gone = new AbortController();
@@ -125,7 +125,7 @@ test('refused users, refused impersonations and upgraded connections are in the 
   assert.deepEqual(events[1].sourceIPs, ['10.0.0.9', 'test']);
 });
 
-test('a log file begins anew when it is large, and only the newest old ones are kept', async (t) => {
+test('a large log file is rotated, and only the newest backups are kept', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-audit-'));
   t.after(() => rm(folder, { recursive: true }));
   const clock = new FakeClock();
@@ -154,7 +154,7 @@ test('does not rotate a log whose path is not a regular file', async (t) => {
   assert.deepEqual((await readdir(folder)).toSorted(), ['link', 'target']);
 });
 
-test('a policy without rules or with an unknown level is refused', () => {
+test('a policy without rules or with an unknown level is rejected', () => {
   assert.throws(
     () => new AuditPolicy('{apiVersion: audit.k8s.io/v1, kind: Policy}'),
     /illegal policy with 0 rules/,
@@ -170,7 +170,7 @@ test('a policy without rules or with an unknown level is refused', () => {
   );
 });
 
-test('a server is sent the events, many in one request, and again what it did not take', async (t) => {
+test('the audit webhook receives events in batches, and failed batches are retried', async (t) => {
   const lists: {
     kind: string;
     items: { requestObject?: KubeObject; responseStatus?: { reason?: string } }[];

@@ -78,7 +78,7 @@ export class AuditRecord {
     this.#impersonated = impersonated;
   }
 
-  /** The request as the verbs should use it. It records the body as it is read, which also says which object is written. */
+  /** A wrapper of the request for the handlers to use. It records the body as it is read, because the body identifies the object. */
   get observed(): ApiRequest {
     const request = this.#request;
     const body = async () => (this.#sent = await request.body());
@@ -154,7 +154,7 @@ function userInfo({ name, uid, groups, extra }: User): object {
   return { username: name, uid, groups, extra };
 }
 
-/** Creations and replacements say themselves which object they are about. */
+/** For create and update requests, the body identifies the object. */
 function objectRef(info: RequestInfo, sent: unknown): object {
   const isWhole = info.verb === 'create' || info.verb === 'update';
   const metadata =
@@ -172,10 +172,10 @@ function objectRef(info: RequestInfo, sent: unknown): object {
   return Object.fromEntries(Object.entries(all).filter(([, text]) => Boolean(text)));
 }
 
-/** The addresses that proxies report, which a client can make up, and the one that the connection comes from. */
+/** The addresses from proxy headers, which a client can forge, followed by the connection's remote address. */
 function sourceIPs({ headers, peer }: ApiRequest): string[] {
-  const told = `${headers['x-forwarded-for'] ?? ''},${headers['x-real-ip'] ?? ''}`.split(',');
-  const addresses = [...new Set(told.map((text) => text.trim()).filter((text) => isIP(text) !== 0))];
+  const forwarded = `${headers['x-forwarded-for'] ?? ''},${headers['x-real-ip'] ?? ''}`.split(',');
+  const addresses = [...new Set(forwarded.map((text) => text.trim()).filter((text) => isIP(text) !== 0))];
   const own = peer.address.replace(/:\d+$/, '').replaceAll(/^\[|\]$/g, '');
   return addresses.at(-1) === own ? addresses : [...addresses, own];
 }
@@ -187,7 +187,7 @@ function userAgent({ headers }: ApiRequest): string | undefined {
     : text;
 }
 
-/** Refusals and deletions are answered by a Status. */
+/** Rejected requests and deletions return a Status. */
 function statusOf(response: AuditedResponse, verb: string): object {
   const { code } = response;
   if (response.kind !== 'body' || (code < 400 && !verb.startsWith('delete'))) return { metadata: {}, code };

@@ -19,7 +19,7 @@ export interface LogFileOptions {
   readonly maxSize: number;
   /** Number of old files to keep; 0 for all. */
   readonly maxBackups: number;
-  /** Number of days to keep old files; 0 for ever. */
+  /** Number of days to keep old files; 0 keeps them forever. */
   readonly maxAge: number;
 }
 

@@ -87,15 +87,15 @@ function unsigned(): string {
 }
 
 const TOKENS: [string, () => string | Promise<string>, number][] = [
-  ['a token of the server', () => token, 201],
+  ['a token issued by the server', () => token, 201],
   ['a static token', () => 'secret-token', 201],
-  ['a static token with a letter more', () => 'secret-tokenx', 401],
+  ['a static token with an extra character', () => 'secret-tokenx', 401],
   ['garbage', () => 'garbage', 401],
   ['three parts of garbage', () => 'a.b.c', 401],
   ['alg none', unsigned, 401],
   ['key confusion', confused, 401],
-  ['a token of another key', () => sign((jwt) => jwt, other), 401],
-  ['a token of the right key, made by hand', () => sign((jwt) => jwt), 201],
+  ['a token signed with another key', () => sign((jwt) => jwt, other), 401],
+  ['a handmade token signed with the right key', () => sign((jwt) => jwt), 201],
   ['an expired token', () => sign((jwt) => jwt.setExpirationTime(Math.floor(clock.now() / 1000) - 70)), 401],
   [
     'a token from the future',
@@ -103,23 +103,23 @@ const TOKENS: [string, () => string | Promise<string>, number][] = [
     401,
   ],
   ['a token for another audience', () => sign((jwt) => jwt.setAudience('https://elsewhere')), 401],
-  ['a token of another issuer', () => sign((jwt) => jwt.setIssuer('https://elsewhere')), 401],
+  ['a token from another issuer', () => sign((jwt) => jwt.setIssuer('https://elsewhere')), 401],
   [
     'a token whose subject is not its account',
     () => sign((jwt) => jwt.setSubject('system:serviceaccount:kube-system:admin')),
     401,
   ],
-  ['a token cut short', () => token.slice(0, -4), 401],
+  ['a truncated token', () => token.slice(0, -4), 401],
 ];
 for (const [title, make, code] of TOKENS) {
-  test(`S1 ${title} is answered with ${code}`, async () => {
+  test(`S1 ${title} gets ${code}`, async () => {
     assert.equal(await codeWith({ token: await make() }), code);
   });
 }
 
 const notAfterMs = Date.now() + 60_000;
 const CERTIFICATES: [string, object, number][] = [
-  ['no certificate at all, which is anonymous and may not ask', {}, 403],
+  ['an anonymous request without a certificate', {}, 403],
   ['a valid certificate', { peer: { commonName: 'bob', organizations: [], notAfterMs } }, 201],
   ['a certificate that does not verify', { peer: 'invalid' }, 401],
   [
@@ -138,7 +138,7 @@ const CERTIFICATES: [string, object, number][] = [
     401,
   ],
   [
-    'an Authorization header that is no bearer token',
+    'an Authorization header that is not a bearer token',
     { headers: { authorization: 'Basic YWRtaW46YWRtaW4=' } },
     401,
   ],
@@ -150,7 +150,7 @@ for (const [title, asked, code] of CERTIFICATES) {
   });
 }
 
-test('S1 anonymous gets health and version, and nothing else', async () => {
+test('S1 anonymous users can only read health and version', async () => {
   for (const path of ['/healthz', '/livez', '/readyz', '/version'])
     assert.equal((await api.ask(`GET ${path}`, { as: null })).code, 200, path);
   const refused = await api.ask('GET /api/v1/namespaces', { as: null });
@@ -163,7 +163,7 @@ test('S1 anonymous gets health and version, and nothing else', async () => {
   assert.equal(path.json.message, 'forbidden: User "system:anonymous" cannot get path "/metrics"');
 });
 
-test('S3 a token dies with its service account, and a namesake does not revive it', async () => {
+test('S3 a token is invalid once its service account is deleted, even if that is recreated', async () => {
   await api.make('/api/v1/namespaces/ns/serviceaccounts', { metadata: { name: 'mortal' } });
   const path = '/api/v1/namespaces/ns/serviceaccounts';
   const bound = (await api.ask(`POST ${path}/mortal/token`, { body: { spec: {} } })).json.status.token;
@@ -174,7 +174,7 @@ test('S3 a token dies with its service account, and a namesake does not revive i
   assert.equal(await codeWith({ token: bound }), 401);
 });
 
-test('S3 a token bound to a pod dies with the pod, and is for its asked audience only', async () => {
+test('S3 a pod-bound token is invalid once the pod is deleted, and only valid for the requested audience', async () => {
   const made = await api.make('/api/v1/namespaces/ns/pods', pod('p'));
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: made.metadata.uid };
   const bound = await newToken({ boundObjectRef });
@@ -197,7 +197,7 @@ test('S3 a token bound to a pod dies with the pod, and is for its asked audience
   assert.equal(refused.code, 404);
 });
 
-test('S3 a token ends a minute after its time, by which clocks may differ', async () => {
+test('S3 a token is accepted for one minute after it expires, to allow for clock skew', async () => {
   const short = await newToken({ expirationSeconds: 600 });
   clock.offsetMs = 661_000;
   assert.equal(await codeWith({ token: short }), 401);
@@ -212,7 +212,7 @@ test('S3 a token ends a minute after its time, by which clocks may differ', asyn
   );
 });
 
-test('a token request may name its account, and no other', async () => {
+test("a TokenRequest's metadata must match the service account in the path", async () => {
   const path = '/api/v1/namespaces/ns/serviceaccounts/default';
   const { uid } = (await api.ask(`GET ${path}`)).json.metadata;
   const ask = (metadata: object) => api.ask(`POST ${path}/token`, { body: { metadata, spec: {} } });
@@ -229,7 +229,7 @@ test('a token request may name its account, and no other', async () => {
   );
 });
 
-test('impersonation needs the right to it, and gives exactly what was asked for', async () => {
+test('impersonation needs permission, and gives exactly the requested identity', async () => {
   const headers = { 'impersonate-user': 'alice', 'impersonate-group': 'cn=team-a,ou=x\nteam-b' };
   const refused = await api.ask(whoAmI, { body: {}, as: 'bob', headers });
   assert.equal(refused.code, 403);
@@ -242,7 +242,7 @@ test('impersonation needs the right to it, and gives exactly what was asked for'
   assert.equal((await api.ask('GET /api/v1/secrets', { headers })).code, 403);
 });
 
-test('S3 a legacy token is good while its Secret holds it, for the API server only', async () => {
+test('S3 a legacy token is valid while its Secret contains it, and only for the API server', async () => {
   const { metadata } = await api.make('/api/v1/namespaces/ns/serviceaccounts', { metadata: { name: 'old' } });
   const claim = 'kubernetes.io/serviceaccount';
   const { createPrivateKey } = await import('node:crypto');

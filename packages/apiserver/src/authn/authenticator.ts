@@ -22,10 +22,10 @@ export interface AuthenticatedToken {
   readonly audiences: readonly string[];
 }
 
-/** Which requests without credentials are anonymous. The others are refused. */
+/** Which requests without credentials are treated as anonymous. All others are rejected. */
 export interface AnonymousRule {
   readonly enabled: boolean;
-  /** Only requests for these paths; all if there is none. */
+  /** Limits anonymous access to these paths. If there are none, all paths are allowed. */
   readonly conditions?: readonly { readonly path: string }[];
 }
 
@@ -59,8 +59,8 @@ export class Authenticator {
   async authenticate(
     request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf' | 'isUpgrade' | 'path'>,
   ): Promise<User> {
-    const told = this.frontProxy?.userOf(request);
-    if (told !== undefined) return authenticated(told);
+    const proxied = this.frontProxy?.userOf(request);
+    if (proxied !== undefined) return authenticated(proxied);
     const { certificate } = request.peer;
     if (certificate === 'invalid') throw errors.unauthorized();
     if (certificate !== 'none') return authenticated(userOfCertificate(certificate, this.#clock.now()));

@@ -7,7 +7,7 @@ import { Authenticator } from './authenticator.ts';
 import { LegacyServiceAccountTokens } from './legacy-token.ts';
 import { ServiceAccountTokens } from './service-account.ts';
 
-/** Every server knows client certificates and the tokens of service accounts. All further ways to authenticate are optional parts. */
+/** Client certificates and service account tokens are always supported. Other authenticators are added by `optional/`. */
 export function createAuthenticator(context: Context<ApiServerFlags> & { readonly lookup: Lookup }) {
   const { flags, clock } = context;
   const issuer = flags['service-account-issuer'];

@@ -18,7 +18,7 @@ function expected(certificate: 'none' | 'right' | 'wrong', token: 'none' | 'righ
   return 403;
 }
 
-test('S1 every certificate with every token gets the exact answer at the real port', async (t) => {
+test('S1 every combination of certificate and token gets the expected status over TLS', async (t) => {
   const nowMs = Date.now();
   const ca = await createAuthority('clients', nowMs);
   const foreign = await createAuthority('clients', nowMs);
@@ -83,7 +83,7 @@ test('S1 every certificate with every token gets the exact answer at the real po
     ['for others', await sign({ aud: 'elsewhere' }), 'wrong'],
     ['of another issuer', await sign({ iss: 'elsewhere' }), 'wrong'],
     ['of a deleted account', dead, 'wrong'],
-    ['of a namesake’s predecessor', reborn, 'wrong'],
+    ['of an earlier account with the same name', reborn, 'wrong'],
   ];
 
   const ask = (certificate: KeyPair | undefined, token: string | undefined) =>

@@ -9,15 +9,15 @@ import {
 } from '../core/user.ts';
 
 /**
- * A way to be allowed to act as another user. All but the oldest need two permissions: `impersonate:<mode>` for the user, and
- * `impersonate-on:<mode>:<verb>` for the request.
+ * An impersonation mode. Except for the legacy mode, each needs two permissions: `impersonate:<mode>` on the user, and
+ * `impersonate-on:<mode>:<verb>` on the request.
  */
 export interface Mode {
   readonly constraint: string | undefined;
   appliesTo(wanted: User, requester: User): boolean;
-  /** All permissions that the requester must have. Throws ApiError 403 for what nobody may. */
+  /** All permissions that the requester must have. Throws ApiError 403 for identities that can never be impersonated. */
   needs(wanted: User, access: AccessRequest): Iterable<AccessRequest>;
-  /** The groups of a user for whom the request names none. */
+  /** The default groups of the impersonated user, if the request specifies none. */
   groupsOf(wanted: User): readonly string[];
 }
 
@@ -49,7 +49,7 @@ function constrained(name: string, appliesTo: Mode['appliesTo']): Mode {
     *needs(wanted, access) {
       yield { ...access, verb: `impersonate-on:${name}:${access.verb}` };
       for (const needed of partsOf(wanted, access.user, constraint)) {
-        refuseDangerous(needed);
+        rejectDangerous(needed);
         yield { ...needed, group: AUTHENTICATION };
       }
     },
@@ -57,8 +57,8 @@ function constrained(name: string, appliesTo: Mode['appliesTo']): Mode {
   };
 }
 
-/** What no permission for a kind of users allows. */
-function refuseDangerous({ resource, name, subresource }: AccessRequest): void {
+/** Rejects identities that no constrained impersonation permission can grant. */
+function rejectDangerous({ resource, name, subresource }: AccessRequest): void {
   const why =
     resource === 'groups' && name === GROUP_MASTERS
       ? 'impersonating the system:masters group is not allowed'
@@ -110,7 +110,7 @@ function groupsOfAccount(wanted: User): readonly string[] {
   return account === undefined ? [] : serviceAccountGroups(account.namespace);
 }
 
-/** One permission for each part of the wanted user. */
+/** Yields one permission check for each attribute of the impersonated user. */
 function* partsOf(wanted: User, requester: User, verb: string): Iterable<AccessRequest> {
   const about = (what: Partial<AccessRequest> & { resource: string; name: string }) =>
     permission(requester, verb, what);

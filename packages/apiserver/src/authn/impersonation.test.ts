@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import type { AccessRequest } from '../authz/authorizer.ts';
 import { Impersonation } from './impersonation.ts';
 
-/** What a node agent asks for: to list pods as its own node. */
+/** A node agent's request to list pods while impersonating its own node. */
 const access: AccessRequest = {
   isResource: true,
   verb: 'list',
@@ -22,7 +22,7 @@ const access: AccessRequest = {
   },
 };
 
-/** An authorizer that allows these: `verb resource/name`. */
+/** An authorizer that allows only the given `verb resource/name` entries. */
 const allowing = (...allowed: string[]) => {
   const asked: string[] = [];
   const authorize = ({ verb, resource, subresource, name }: AccessRequest) => {
@@ -41,7 +41,7 @@ suite('impersonation', () => {
   const constrained = (...allowed: string[]) =>
     new Impersonation(allowing(...allowed), { isConstrained: true });
 
-  test('a verb for a kind of users also needs one for the request', async () => {
+  test('constrained impersonation needs permissions for both the user and the request', async () => {
     const both = ['impersonate:user-info users/jane', 'impersonate-on:user-info:list pods/'];
     const found = await constrained(...both).of(access, as('jane'));
     assert.deepEqual(found?.user.groups, ['system:authenticated']);
@@ -52,7 +52,7 @@ suite('impersonation', () => {
     await assert.rejects(other, /cannot impersonate-on:user-info:delete resource "pods"/);
   });
 
-  test('a service account acts as its own node by a permission that names no node', async () => {
+  test('a service account can impersonate its own node with the associated-node permission', async () => {
     const own = ['impersonate:associated-node nodes/*', 'impersonate-on:associated-node:list pods/'];
     const found = await constrained(...own).of(access, as('system:node:n1'));
     assert.deepEqual(found?.user.groups, ['system:nodes', 'system:authenticated']);
@@ -62,7 +62,7 @@ suite('impersonation', () => {
     );
   });
 
-  test('the older verb allows all requests', async () => {
+  test('the legacy impersonate verb allows all requests', async () => {
     const found = await constrained('impersonate users/jane', 'impersonate groups/a,b').of(
       access,
       as('jane', { 'impersonate-group': 'a,b' }),
@@ -82,20 +82,20 @@ suite('impersonation', () => {
     ]);
   });
 
-  test('nobody becomes an administrator by a permission for a kind of users', async () => {
+  test('constrained impersonation cannot grant system:masters', async () => {
     const all = ['impersonate:user-info users/jane', 'impersonate:user-info groups/system:masters'];
     const masters = as('jane', { 'impersonate-group': 'system:masters' });
     const wanted = constrained(...all, 'impersonate-on:user-info:list pods/').of(access, masters);
     await assert.rejects(wanted, /impersonating the system:masters group is not allowed/);
   });
 
-  test('without the feature only the older verb is asked for', async () => {
+  test('with the feature gate off, only the legacy verb is checked', async () => {
     const authorizer = allowing('impersonate users/jane');
     await new Impersonation(authorizer, { isConstrained: false }).of(access, as('jane'));
     assert.deepEqual(authorizer.asked, ['impersonate users/jane']);
   });
 
-  test('groups without a user are a mistake', async () => {
+  test('impersonating groups without a user is rejected', async () => {
     const wanted = constrained().of(access, { headers: { 'impersonate-group': 'a' } });
     await assert.rejects(wanted, /without impersonating a user name/);
     assert.equal(await constrained().of(access, { headers: {} }), undefined);

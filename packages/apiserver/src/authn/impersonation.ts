@@ -1,4 +1,7 @@
-/** Lets a request act as another user whom its headers name, if the user who sent it may (upstream: `endpoints/filters/impersonation`). */
+/**
+ * Lets a request act as the user named in its impersonation headers, if the sender is allowed to (upstream:
+ * `endpoints/filters/impersonation`).
+ */
 import { ApiError, errors } from '@kubelab/api';
 import { percentDecoded } from '@kubelab/component-base/text';
 import { type AccessRequest, type Authorizer, forbiddenError } from '../authz/authorizer.ts';
@@ -11,7 +14,7 @@ const EXTRA_PREFIX = 'impersonate-extra-';
 
 export interface Impersonated {
   readonly user: User;
-  /** The verb that allowed it, if that only allows a kind of users and requests. */
+  /** The verb that allowed the impersonation, if it was a constrained one. */
   readonly constraint?: string | undefined;
 }
 

@@ -4,7 +4,7 @@ import { realClock } from '@kubelab/component-base';
 import { WebhookServer } from '../testing/webhook-server.ts';
 import { JsonClient } from './json-client.ts';
 
-test('a kept connection that the other side has closed is replaced', async (t) => {
+test('a keep-alive connection that the server has closed is replaced', async (t) => {
   const server = await WebhookServer.start();
   const client = new JsonClient({
     url: `https://127.0.0.1:${server.port}/`,
@@ -25,7 +25,7 @@ test('a kept connection that the other side has closed is replaced', async (t) =
   await assert.rejects(client.ask(10_000, {}), /socket hang up/);
 });
 
-test('a webhook is asked up to five times after 429, 500 and 504, and once after other codes', async (t) => {
+test('a webhook call is tried up to five times after 429, 500 and 504, and once after other codes', async (t) => {
   const server = await WebhookServer.start();
   const client = new JsonClient({
     url: `https://127.0.0.1:${server.port}/`,
@@ -37,7 +37,7 @@ test('a webhook is asked up to five times after 429, 500 and 504, and once after
   });
   const asked = (...codes: number[]) => {
     server.respond = () => (response) => void response.writeHead(codes.shift() ?? 200).end('{}');
-    return client.askPersistently(10_000, {}, { clock: realClock, firstPauseMs: 1 });
+    return client.askWithRetries(10_000, {}, { clock: realClock, firstPauseMs: 1 });
   };
   assert.deepEqual(await asked(429, 500, 504, 500), {});
   await assert.rejects(asked(500, 500, 500, 500, 504), /unexpected status 504/);

@@ -37,7 +37,7 @@ export function remoteOf(kubeconfig: string, readFile: (path: string) => Buffer)
     return path === undefined ? undefined : readFile(path);
   };
   const url = cluster['server'];
-  if (url === undefined) throw new Error('the kubeconfig names no server');
+  if (url === undefined) throw new Error('the kubeconfig does not specify a server');
   return {
     url,
     ca: content(cluster, 'certificate-authority'),
@@ -58,8 +58,8 @@ const FIRST_PAUSE_MS = 500;
 const PAUSE_FACTOR = 1.5;
 const PASSING_CODES = new Set([429, 500, 504]);
 
-/** An answer after which the same question may succeed. */
-class PassingError extends Error {}
+/** A transient error, so the request may be retried. */
+class TransientError extends Error {}
 
 /** Sends and receives JSON. Connections are kept open. */
 export class JsonClient {
@@ -73,18 +73,18 @@ export class JsonClient {
     this.#agent = new Agent({ keepAlive: true, minVersion: 'TLSv1.2', ca, cert, key, ...name });
   }
 
-  /** Sends GET without a body, otherwise POST. Throws an Error unless the response is successful JSON. */
+  /** Sends a POST if there is a body, and a GET otherwise. Throws an Error unless the response is successful and is JSON. */
   async ask(timeoutMs: number, body?: unknown, url = this.#remote.url): Promise<unknown> {
     const text = await this.send(timeoutMs, body, url);
     try {
       return JSON.parse(text);
     } catch (error) {
-      throw new Error('the answer is no JSON', { cause: error });
+      throw new Error('the response is not valid JSON', { cause: error });
     }
   }
 
-  /** Like `ask`, but up to five times within `timeoutMs` if the other side is overloaded, fails or resets the connection. */
-  async askPersistently<Answer>(
+  /** Like `ask`, but tries up to five times within `timeoutMs` if the server is overloaded, fails or resets the connection. */
+  async askWithRetries<Answer>(
     timeoutMs: number,
     body: unknown,
     { clock, firstPauseMs = FIRST_PAUSE_MS }: { readonly clock: Clock; readonly firstPauseMs?: number },
@@ -95,14 +95,14 @@ export class JsonClient {
         return (await this.ask(Math.max(1, Math.ceil(untilMs - clock.monotonic())), body)) as Answer;
       } catch (error) {
         const isPassing =
-          error instanceof PassingError || (error as NodeJS.ErrnoException).code === 'ECONNRESET';
+          error instanceof TransientError || (error as NodeJS.ErrnoException).code === 'ECONNRESET';
         if (!isPassing || attempt === ATTEMPTS_MAX || clock.monotonic() + pauseMs >= untilMs) throw error;
         await clock.sleep(pauseMs);
       }
     }
   }
 
-  /** Like `ask`, for any text as the response. */
+  /** Like `ask`, but returns the response as text. */
   async send(timeoutMs: number, body?: unknown, url = this.#remote.url): Promise<string> {
     const text = body === undefined ? undefined : JSON.stringify(body);
     const options = {
@@ -122,12 +122,12 @@ export class JsonClient {
     const limits = {
       signal: options.signal,
       bytesMax: ANSWER_BYTES_MAX,
-      tooLarge: 'the answer is too large',
+      tooLarge: 'the response is too large',
     };
     const [{ statusCode: code = 0, headers }, answer] = await readAnswer(() => open().end(text), limits);
     if (code >= 200 && code <= 299) return answer;
     const isPassing = PASSING_CODES.has(code) || headers['retry-after'] !== undefined;
-    throw new (isPassing ? PassingError : Error)(`unexpected status ${code}`);
+    throw new (isPassing ? TransientError : Error)(`unexpected status ${code}`);
   }
 
   close(): void {

@@ -13,7 +13,7 @@ const TOKEN_KEY = 'token';
 export interface LegacyTokensOptions {
   /** Public keys (PEM) to verify tokens. */
   readonly publicKeys: readonly (string | Buffer)[];
-  /** The API server's own audiences, for which these tokens are valid, as they contain none. */
+  /** The API server's own audiences. Legacy tokens contain no audiences, and are valid for these. */
   readonly audiences: readonly string[];
   readonly lookup: Lookup;
   readonly clock: Clock;

@@ -94,7 +94,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return { user: userOf(claims, verified.id), audiences: good };
   }
 
-  /** The answer to `/openid/v1/jwks`. */
+  /** The response to `/openid/v1/jwks`. */
   async jwks(): Promise<object> {
     const { exportJWK } = await import('jose');
     const keys = await Promise.all(
@@ -126,15 +126,15 @@ export class ServiceAccountTokens implements TokenAuthenticator {
 
   async #isAlive({ namespace, serviceaccount, pod, secret, node }: KubernetesClaims): Promise<boolean> {
     return (
-      (await this.#lives(ServiceAccount, `${namespace}/${serviceaccount.name}`, serviceaccount)) &&
-      (pod === undefined || (await this.#lives(Pod, `${namespace}/${pod.name}`, pod))) &&
-      (secret === undefined || (await this.#lives(Secret, `${namespace}/${secret.name}`, secret))) &&
-      // If the token is bound to a pod, the node is only information.
-      (node === undefined || pod !== undefined || (await this.#lives(Node, node.name, node)))
+      (await this.#exists(ServiceAccount, `${namespace}/${serviceaccount.name}`, serviceaccount)) &&
+      (pod === undefined || (await this.#exists(Pod, `${namespace}/${pod.name}`, pod))) &&
+      (secret === undefined || (await this.#exists(Secret, `${namespace}/${secret.name}`, secret))) &&
+      // If the token is bound to a pod, the node claim is only informational.
+      (node === undefined || pod !== undefined || (await this.#exists(Node, node.name, node)))
     );
   }
 
-  async #lives<T extends KubeObject>(type: ResourceType<T>, key: string, { uid }: Named): Promise<boolean> {
+  async #exists<T extends KubeObject>(type: ResourceType<T>, key: string, { uid }: Named): Promise<boolean> {
     const nowMs = this.#options.clock.now();
     const isAlive = ({ metadata }: T) =>
       metadata.uid === uid &&

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { SignJWT } from 'jose';
 import { verificationKey, verifyToken } from './token-keys.ts';
 
-test('the clock of the server that issued a service account token may differ by a minute', async () => {
+test('service account tokens tolerate one minute of clock skew', async () => {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const token = await new SignJWT({ iss: 'lab', nbf: 1000, exp: 2000 })
     .setProtectedHeader({ alg: 'ES256' })

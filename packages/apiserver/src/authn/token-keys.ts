@@ -3,7 +3,7 @@ import type { JWTPayload } from 'jose';
 
 export type Algorithm = 'RS256' | 'ES256' | 'ES384' | 'ES512';
 
-/** By this much the clock of the server that issued a token may differ, as in upstream. */
+/** The allowed clock skew between this server and the token's issuer, as in upstream. */
 const LEEWAY_SECONDS = 60;
 
 export interface VerificationKey {
@@ -57,7 +57,7 @@ export async function verifyToken(
           })
         ).payload;
       } catch (error) {
-        // With a key id there is only one candidate. Without it, the next key may fit.
+        // With a key ID there is only one candidate. Without one, try the next key.
         if (!(error instanceof errors.JOSEError)) throw error;
       }
     }

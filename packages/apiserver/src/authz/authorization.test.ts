@@ -23,7 +23,7 @@ async function may(
     .status.allowed;
 }
 
-test('S2 a role counts in its namespace only, a cluster role binding everywhere', async () => {
+test('S2 a RoleBinding applies only in its namespace, and a ClusterRoleBinding everywhere', async () => {
   await api.make(`${RBAC}/namespaces/a/rolebindings`, binding('RoleBinding', 'view-a', 'view', 'vera'));
   assert.deepEqual(
     [
@@ -43,7 +43,7 @@ test('S2 a role counts in its namespace only, a cluster role binding everywhere'
   );
 });
 
-test('S2 a role labelled for aggregation is part of view at once', async () => {
+test('S2 a role with the aggregation label is immediately part of the view role', async () => {
   await api.make(`${RBAC}/namespaces/a/rolebindings`, binding('RoleBinding', 'view-agg', 'view', 'agnes'));
   assert.equal(await may('agnes', 'get', 'widgets', 'a', 'example.com'), false);
   const labels = { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' };
@@ -52,7 +52,7 @@ test('S2 a role labelled for aggregation is part of view at once', async () => {
   assert.equal(await may('agnes', 'get', 'widgets', 'a', 'example.com'), true);
 });
 
-test('S2 nobody writes or binds a role with more than they have', async () => {
+test('S2 users cannot write or bind a role with permissions that they lack', async () => {
   await api.make(`${RBAC}/clusterroles`, {
     metadata: { name: 'role-writer' },
     rules: [{ apiGroups: ['rbac.authorization.k8s.io'], resources: ['roles', 'rolebindings'], verbs: ['*'] }],
@@ -63,7 +63,7 @@ test('S2 nobody writes or binds a role with more than they have', async () => {
     metadata: { name: 'secret-reader' },
     rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }],
   };
-  // The verb * for roles/* includes escalate and bind, so the test names the other verbs instead.
+  // The verb `*` would include `escalate` and `bind`, so the test lists the other verbs.
   await api.ask(`PATCH ${RBAC}/clusterroles/role-writer`, {
     body: {
       rules: [
@@ -100,7 +100,7 @@ test('S2 nobody writes or binds a role with more than they have', async () => {
   assert.equal(widened.code, 403);
 });
 
-test('S2 kubectl auth can-i --list shows the rules that count', async () => {
+test('S2 kubectl auth can-i --list shows the rules that apply', async () => {
   const review = await api.ask('POST /apis/authorization.k8s.io/v1/selfsubjectrulesreviews', {
     as: 'vera',
     body: { spec: { namespace: 'a' } },
@@ -122,7 +122,7 @@ function binding(kind: string, name: string, role: string, user: string): object
   };
 }
 
-test('S4 a kubelet touches only what belongs to its own node', async (t) => {
+test('S4 a kubelet can only access objects that belong to its own node', async (t) => {
   const volumes = [
     { name: 's', secret: { secretName: 'mine' } },
     { name: 'c', configMap: { name: 'mine' } },
@@ -187,7 +187,7 @@ test('S4 a kubelet touches only what belongs to its own node', async (t) => {
   const cells: [string, string, object | undefined, number][] = [
     ['reads a secret its pod uses', 'GET /api/v1/namespaces/a/secrets/mine', undefined, 200],
     ["reads a secret of another node's pod", 'GET /api/v1/namespaces/a/secrets/theirs', undefined, 403],
-    ['reads a secret of nobody', 'GET /api/v1/namespaces/a/secrets/unrelated', undefined, 403],
+    ['reads a secret that no pod uses', 'GET /api/v1/namespaces/a/secrets/unrelated', undefined, 403],
     ['lists secrets', 'GET /api/v1/namespaces/a/secrets', undefined, 403],
     ['lists all secrets', 'GET /api/v1/secrets', undefined, 403],
     [
@@ -202,39 +202,49 @@ test('S4 a kubelet touches only what belongs to its own node', async (t) => {
       { metadata: { name: 'mine' } },
       403,
     ],
-    ['reads a secret of that name elsewhere', 'GET /api/v1/namespaces/b/secrets/mine', undefined, 403],
-    ['reads a config map its pod uses', 'GET /api/v1/namespaces/a/configmaps/mine', undefined, 200],
-    ["reads another's config map", 'GET /api/v1/namespaces/a/configmaps/theirs', undefined, 403],
     [
-      "reads its pod's claim, which is not there",
+      'reads a secret with the same name in another namespace',
+      'GET /api/v1/namespaces/b/secrets/mine',
+      undefined,
+      403,
+    ],
+    ['reads a config map its pod uses', 'GET /api/v1/namespaces/a/configmaps/mine', undefined, 200],
+    ["reads another node's config map", 'GET /api/v1/namespaces/a/configmaps/theirs', undefined, 403],
+    [
+      "reads its pod's claim, which does not exist",
       'GET /api/v1/namespaces/a/persistentvolumeclaims/mine',
       undefined,
       404,
     ],
     [
-      "reads its pod's claim for devices, which is not there",
+      "reads its pod's ResourceClaim, which does not exist",
       'GET /apis/resource.k8s.io/v1/namespaces/a/resourceclaims/mine',
       undefined,
       404,
     ],
     [
-      "reads another's claim for devices",
+      "reads another node's ResourceClaim",
       'GET /apis/resource.k8s.io/v1/namespaces/a/resourceclaims/theirs',
       undefined,
       403,
     ],
-    ["reads another's claim", 'GET /api/v1/namespaces/a/persistentvolumeclaims/theirs', undefined, 403],
+    ["reads another node's claim", 'GET /api/v1/namespaces/a/persistentvolumeclaims/theirs', undefined, 403],
     ['lists its pods', 'GET /api/v1/pods?fieldSelector=spec.nodeName%3Dnode-1', undefined, 200],
-    ["lists another's pods", 'GET /api/v1/pods?fieldSelector=spec.nodeName%3Dnode-2', undefined, 403],
+    ["lists another node's pods", 'GET /api/v1/pods?fieldSelector=spec.nodeName%3Dnode-2', undefined, 403],
     ['lists all pods', 'GET /api/v1/pods', undefined, 403],
     ['reads its pod', 'GET /api/v1/namespaces/a/pods/mine', undefined, 200],
-    ["reads another's pod", 'GET /api/v1/namespaces/a/pods/theirs', undefined, 403],
-    ['reports on its pod', 'PUT /api/v1/namespaces/a/pods/mine/status', report(mine), 200],
-    ["reports on another's pod", 'PUT /api/v1/namespaces/a/pods/theirs/status', report(theirs), 403],
-    ['changes its pod', 'PATCH /api/v1/namespaces/a/pods/mine', { metadata: { labels: { a: 'b' } } }, 403],
-    ["deletes another's pod", 'DELETE /api/v1/namespaces/a/pods/theirs', undefined, 403],
+    ["reads another node's pod", 'GET /api/v1/namespaces/a/pods/theirs', undefined, 403],
+    ['updates the status of its pod', 'PUT /api/v1/namespaces/a/pods/mine/status', report(mine), 200],
     [
-      "evicts another's pod",
+      "updates the status of another node's pod",
+      'PUT /api/v1/namespaces/a/pods/theirs/status',
+      report(theirs),
+      403,
+    ],
+    ['changes its pod', 'PATCH /api/v1/namespaces/a/pods/mine', { metadata: { labels: { a: 'b' } } }, 403],
+    ["deletes another node's pod", 'DELETE /api/v1/namespaces/a/pods/theirs', undefined, 403],
+    [
+      "evicts another node's pod",
       'POST /api/v1/namespaces/a/pods/theirs/eviction',
       { metadata: { name: 'theirs' } },
       403,
@@ -250,19 +260,19 @@ test('S4 a kubelet touches only what belongs to its own node', async (t) => {
     ],
     ['creates a mirror pod without an owner', 'POST /api/v1/namespaces/a/pods', mirror('m5', {}, {}), 403],
     [
-      'creates a mirror pod of an older node of that name',
+      'creates a mirror pod owned by an earlier node with the same name',
       'POST /api/v1/namespaces/a/pods',
       mirror('m6', {}, { ownerReferences: [{ ...owner, uid: 'old' }] }),
       403,
     ],
     [
-      'creates a mirror pod with a claim for devices',
+      'creates a mirror pod with a ResourceClaim',
       'POST /api/v1/namespaces/a/pods',
       mirror('m7', { resourceClaims }),
       403,
     ],
     [
-      'labels its pod by way of the status',
+      'labels its pod through the status subresource',
       'PATCH /api/v1/namespaces/a/pods/mine/status',
       { metadata: { labels: { a: 'b' } } },
       403,
@@ -279,10 +289,15 @@ test('S4 a kubelet touches only what belongs to its own node', async (t) => {
       { status: { phase: 'Lost' } },
       403,
     ],
-    ['offers its devices', 'POST /apis/resource.k8s.io/v1/resourceslices', slice('node-1'), 201],
-    ["offers another's devices", 'POST /apis/resource.k8s.io/v1/resourceslices', slice('node-2'), 403],
+    ['publishes its devices', 'POST /apis/resource.k8s.io/v1/resourceslices', slice('node-1'), 201],
     [
-      'takes a token for an audience that its pod does not name',
+      "publishes another node's devices",
+      'POST /apis/resource.k8s.io/v1/resourceslices',
+      slice('node-2'),
+      403,
+    ],
+    [
+      'requests a token for an audience that its pod does not use',
       'POST /api/v1/namespaces/a/serviceaccounts/default/token',
       { spec: { ...tokenFor(mine).spec, audiences: ['vault'] } },
       403,
@@ -295,38 +310,48 @@ test('S4 a kubelet touches only what belongs to its own node', async (t) => {
       403,
     ],
     [
-      'takes a token for its pod',
+      'requests a token for its pod',
       'POST /api/v1/namespaces/a/serviceaccounts/default/token',
       tokenFor(mine),
       201,
     ],
     [
-      "takes a token for another's pod",
+      "requests a token for another node's pod",
       'POST /api/v1/namespaces/a/serviceaccounts/default/token',
       tokenFor(theirs),
       403,
     ],
     [
-      'takes a token for a pod by a wrong uid',
+      'requests a token with the wrong pod uid',
       'POST /api/v1/namespaces/a/serviceaccounts/default/token',
       tokenFor(mine, 'x'),
       403,
     ],
     [
-      'takes a token bound to nothing',
+      'requests an unbound token',
       'POST /api/v1/namespaces/a/serviceaccounts/default/token',
       { spec: {} },
       403,
     ],
     [
-      'takes a token of an account nobody uses',
+      'requests a token for an unused service account',
       'POST /api/v1/namespaces/b/serviceaccounts/default/token',
       tokenFor(mine),
       403,
     ],
     ['reads its node', 'GET /api/v1/nodes/node-1', undefined, 200],
-    ['reports on its node', 'PATCH /api/v1/nodes/node-1/status', { status: { phase: 'Running' } }, 200],
-    ['reports on another node', 'PATCH /api/v1/nodes/node-2/status', { status: { phase: 'Running' } }, 403],
+    [
+      'updates the status of its node',
+      'PATCH /api/v1/nodes/node-1/status',
+      { status: { phase: 'Running' } },
+      200,
+    ],
+    [
+      'updates the status of another node',
+      'PATCH /api/v1/nodes/node-2/status',
+      { status: { phase: 'Running' } },
+      403,
+    ],
     [
       'labels its node',
       'PATCH /api/v1/nodes/node-1',
@@ -346,19 +371,19 @@ test('S4 a kubelet touches only what belongs to its own node', async (t) => {
       403,
     ],
     [
-      'takes the taints off its node',
+      'removes the taints from its node',
       'PATCH /api/v1/nodes/node-1',
       { spec: { taints: [{ key: 'a', effect: 'NoSchedule' }] } },
       403,
     ],
     ['changes another node', 'PATCH /api/v1/nodes/node-2', { metadata: { labels: { a: 'b' } } }, 403],
     ['deletes its node', 'DELETE /api/v1/nodes/node-1', undefined, 403],
-    ['makes another node', 'POST /api/v1/nodes', { metadata: { name: 'node-3' } }, 403],
-    ['makes its lease', `POST ${leases}`, lease('node-1'), 201],
-    ["makes another's lease", `POST ${leases}`, lease('node-2'), 403],
-    ["reads another's lease", `GET ${leases}/node-2`, undefined, 403],
+    ['creates another node', 'POST /api/v1/nodes', { metadata: { name: 'node-3' } }, 403],
+    ['creates its lease', `POST ${leases}`, lease('node-1'), 201],
+    ["creates another node's lease", `POST ${leases}`, lease('node-2'), 403],
+    ["reads another node's lease", `GET ${leases}/node-2`, undefined, 403],
     [
-      'makes a lease elsewhere',
+      'creates a lease in another namespace',
       'POST /apis/coordination.k8s.io/v1/namespaces/a/leases',
       lease('node-1'),
       403,
@@ -388,7 +413,7 @@ test('S4 a kubelet touches only what belongs to its own node', async (t) => {
   }
 });
 
-test('S4 neither the name without the group nor the group without the name makes a kubelet', async () => {
+test('S4 a kubelet needs both the node user name and the system:nodes group', async () => {
   for (const as of [
     'system:node:node-1',
     { name: 'node-1', groups: ['system:nodes'] },

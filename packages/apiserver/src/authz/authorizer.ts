@@ -26,35 +26,35 @@ export interface Decision {
   readonly allowed: boolean;
   /** The reason for the decision; may be empty. */
   readonly reason: string;
-  /** A final refusal: no further authorizers are asked. */
+  /** An explicit denial: no further authorizers are consulted. */
   readonly isFinal?: boolean;
 }
 
 export interface Authorizer {
   authorize(request: AccessRequest): Promise<Decision> | Decision;
-  /** What the user may do in the namespace, as far as the authorizer can list it. Without this, it allows nothing that others do not. */
+  /** Lists what the user may do in the namespace, as far as this authorizer knows. Authorizers without this method add no rules. */
   listRules?(user: User, namespace: string): ListedRules;
 }
 
 export interface ListedRules {
   readonly rules: readonly PolicyRule[];
-  /** Why there may be more. */
+  /** The reason why the list may be incomplete. */
   readonly problem?: string | undefined;
 }
 
-/** These are also requested before the cache with the roles is loaded. */
+/** These paths are requested even before the RBAC caches have loaded. */
 const PROBES = new Set(['/healthz', '/livez', '/readyz']);
 
 /**
  * The first authorizer that allows a request decides. If none does, it is forbidden with all reasons. Members of `system:masters` may do
- * anything. Before a request is refused, the caches are updated once from the store, because the role may have just been bound through
- * another server.
+ * anything. Before a request is denied, the caches are synced once with etcd, because the role may have just been bound through another
+ * server.
  */
 export class UnionAuthorizer implements Authorizer {
   #authorizers: readonly Authorizer[];
   readonly #catchUp: () => Promise<boolean>;
 
-  /** `catchUp` returns whether the caches are newer now. */
+  /** `catchUp` returns whether the caches have changed. */
   constructor(
     authorizers: readonly Authorizer[],
     catchUp: () => Promise<boolean> = () => Promise.resolve(false),
@@ -63,7 +63,7 @@ export class UnionAuthorizer implements Authorizer {
     this.#catchUp = catchUp;
   }
 
-  /** Asks others from now on. */
+  /** Replaces the list of authorizers. */
   use(authorizers: readonly Authorizer[]): void {
     this.#authorizers = authorizers;
   }
@@ -96,7 +96,7 @@ export class UnionAuthorizer implements Authorizer {
   }
 }
 
-/** A permission that the server itself checks on the way. By default it is for a whole resource of the core group. */
+/** Builds an additional permission check that the server makes while handling a request. By default it is for a whole core resource. */
 export function permission(
   user: User,
   verb: string,

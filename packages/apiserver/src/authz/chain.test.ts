@@ -8,7 +8,7 @@ import { Harness } from '../testing/harness.ts';
 import { authorizersOf } from './configuration.ts';
 import { modesOf } from './modes.ts';
 
-test('authorizers are asked in their order; a webhook may refuse for good, and is asked only where its conditions hold', async (t) => {
+test("authorizers run in order; a webhook's denial is final, and it is only called if its match conditions hold", async (t) => {
   const asked: string[] = [];
   const server = createServer((request, response) => {
     const chunks: Buffer[] = [];
@@ -61,7 +61,7 @@ authorizers:
   assert.match(denied.json.message, /in the namespace "default": foe is known$/);
 });
 
-test('an AuthorizationConfiguration is refused with all that is wrong in it', () => {
+test('an invalid AuthorizationConfiguration is rejected with all of its errors', () => {
   const of = (...authorizers: object[]) => {
     const head = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthorizationConfiguration' };
     return authorizersOf(JSON.stringify({ ...head, authorizers }), () => Buffer.from(''));
@@ -76,7 +76,7 @@ test('an AuthorizationConfiguration is refused with all that is wrong in it', ()
   assert.throws(() => of({ type: 'Node', name: 'n', hook: {} }), /unknown field "authorizers\[0\].hook"/);
 });
 
-test('modes are named once and rightly', () => {
+test('unknown and duplicate authorization modes are rejected', () => {
   assert.deepEqual(modesOf(['Node', 'RBAC']), ['Node', 'RBAC']);
   assert.throws(() => modesOf(['RBAC', 'RBAC']), /more than once/);
   assert.throws(() => modesOf(['rbac']), /"rbac" is not a valid mode/);

@@ -12,7 +12,7 @@ const WRITING = ['get', 'list', 'create', 'update', 'patch', 'delete'];
 const VERBS = ['get', 'create', 'delete'];
 const RESOURCES = ['pods', 'secrets', 'configmaps', 'roles', 'clusterroles'];
 
-test(`S2 no sequence of edits gives a user more than they had (seed ${SEED}, ESCALATION_SEED=… to repeat)`, async (t) => {
+test(`S2 no sequence of edits escalates a user's permissions (seed ${SEED}, ESCALATION_SEED=… to repeat)`, async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const random = seededRandom(SEED);
@@ -116,7 +116,7 @@ async function anyEdit(api: Harness, random: Random, user: string, subjects: obj
   }
 }
 
-test('S2 labels, selectors and roles that do not exist yet are no way around', async (t) => {
+test('S2 labels, selectors and missing roles cannot bypass the escalation check', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const apiGroup = 'rbac.authorization.k8s.io';

@@ -61,7 +61,7 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
     },
   };
 
-  /** What a role will allow that somebody else makes later, nobody knows. Throws ApiError 404. */
+  /** The role must exist, because the permissions of a role that is created later are unknown. Throws ApiError 404. */
   async function expectRole({ kind, name }: RoleRef, namespace: string): Promise<void> {
     const found = await (kind === 'Role'
       ? lookup.fresh(Role, `${namespace}/${name}`)

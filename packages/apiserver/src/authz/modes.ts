@@ -21,7 +21,7 @@ export function modesOf(names: readonly string[]): AuthorizationMode[] {
     const mode = AUTHORIZATION_MODES.find((one) => one === name);
     if (mode === undefined) throw new Error(`authorization-mode ${JSON.stringify(name)} is not a valid mode`);
     if (names.indexOf(name) !== index)
-      throw new Error(`authorization-mode ${JSON.stringify(name)} is there more than once`);
+      throw new Error(`authorization-mode ${JSON.stringify(name)} is specified more than once`);
     return mode;
   });
 }

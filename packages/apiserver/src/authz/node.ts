@@ -63,7 +63,7 @@ export class NodeAuthorizer implements Authorizer {
     }
   }
 
-  /** They depend on the pods that run on the node. */
+  /** The list is incomplete, because a kubelet's permissions depend on the pods on its node. */
   listRules(user: User): ListedRules {
     const isNode = nodeOf(user) !== undefined;
     return { rules: [], ...(isNode && { problem: 'node authorizer does not support user rule resolution' }) };
@@ -116,7 +116,7 @@ export class NodeAuthorizer implements Authorizer {
     return this.#lookup.get(PersistentVolumeClaim, `${namespace}/${claim}`)?.spec?.volumeName;
   }
 
-  /** The devices that the drivers on the node offer. The path of a creation has no name, so NodeRestriction checks the body. */
+  /** A kubelet may access its own node's ResourceSlices. A create request has no name in its path, so NodeRestriction checks the body. */
   #resourceSlices({ verb, name, subresource, selector }: AccessRequest, node: string): Decision {
     if (subresource !== '') return refused('cannot access subresources of this type');
     if (verb === 'create') return allowed;
@@ -148,7 +148,7 @@ export class NodeAuthorizer implements Authorizer {
   }
 }
 
-/** A request of a pod on the node is found by a selector. NodeRestriction checks what a new one says. */
+/** A kubelet must select its node's PodCertificateRequests with a field selector. NodeRestriction checks the contents of new ones. */
 function ownCertificateRequests({ verb, subresource, selector }: AccessRequest, node: string): Decision {
   if (subresource !== '') return refused('cannot access subresources of this type');
   if (verb === 'create' || verb === 'get') return allowed;
@@ -175,7 +175,7 @@ function ownLease(request: AccessRequest, node: string): Decision {
   return ownObject(request, node, ['get', 'create', 'update', 'patch', 'delete']);
 }
 
-/** Allows the object with the node's name. The path of a creation has no name, so NodeRestriction checks the body. */
+/** Allows the object that has the node's name. A create request has no name in its path, so NodeRestriction checks the body. */
 function ownObject(
   { verb, name, subresource }: AccessRequest,
   node: string,
@@ -190,7 +190,7 @@ function ownObject(
 
 function selectsNode(selector: string | undefined, node: string): boolean {
   if (selector === undefined || selector === '') return false;
-  // An invalid selector is refused later with a proper message.
+  // An invalid selector is rejected later with a proper message.
   return attempt(() => parseFieldSelector(selector).exact('spec.nodeName')) === node;
 }
 
@@ -214,7 +214,7 @@ export function configMapsOf(pod: Pod): Set<string> {
   return names;
 }
 
-/** What a mirror pod must not have: the first kind of API object to which the pod refers. */
+/** Returns the first kind of API object that the pod refers to. Mirror pods must not refer to any. */
 export function apiReferenceOf(pod: Pod): string | undefined {
   const { serviceAccountName, resourceClaims = [], volumes = [] } = pod.spec;
   const sources = volumes.flatMap(({ projected }) => projected?.sources ?? []);
@@ -240,7 +240,7 @@ function claimsOf(pod: Pod): Set<string> {
   return names;
 }
 
-/** Those that the pod names, and those that were made for it. */
+/** The ResourceClaims that the pod names, and those that were generated for it. */
 function resourceClaimsOf({ spec, status }: Pod): Set<string | undefined> {
   const claims = [...(spec.resourceClaims ?? []), ...(status?.resourceClaimStatuses ?? [])];
   const extended = status?.extendedResourceClaimStatus?.resourceClaimName;

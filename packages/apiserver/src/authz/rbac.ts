@@ -24,7 +24,7 @@ interface RbacCaches {
   readonly clusterRoleBindings: ResourceCache;
 }
 
-/** Rules with the binding from which a user has them. */
+/** Rules, together with the binding that grants them. */
 export interface BoundRules {
   readonly binding: string;
   readonly rules: readonly Rule[];
@@ -87,7 +87,7 @@ export class Rbac implements Authorizer {
     return { rules: [...this.rulesFor(user, namespace)].flatMap(({ rules }) => rules) };
   }
 
-  /** All rules of the user that apply in the namespace, or with an empty one all cluster-wide rules. */
+  /** All of the user's rules that apply in the namespace. An empty namespace gives the cluster-wide rules. */
   *rulesFor(user: User, namespace: string): Generator<BoundRules> {
     const { clusterRoleBindings, roleBindings } = this.#caches;
     const keys = [`User:${user.name}`, ...user.groups.map((group) => `Group:${group}`)];

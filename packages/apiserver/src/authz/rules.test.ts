@@ -36,7 +36,7 @@ const NOTHING = {
   selector: undefined,
 };
 
-/** All requests that the words above can form, and some that only match `*`. */
+/** All combinations of the values above, plus some requests that only match `*`. */
 const REQUESTS: readonly AccessRequest[] = [
   ...['get', 'create', 'delete'].flatMap((verb) => [
     ...['', 'apps', 'batch'].flatMap((group) =>
@@ -88,7 +88,7 @@ function reference(rule: Rule, request: AccessRequest): boolean {
   );
 }
 
-test(`S2 ${CASES} decisions are those of the reference (seed ${SEED}, RULES_SEED=… to repeat)`, () => {
+test(`S2 ${CASES} decisions match the reference implementation (seed ${SEED}, RULES_SEED=… to repeat)`, () => {
   const random = seededRandom(SEED);
   for (let i = 0; i < CASES; i++) {
     const one = rule(random);
@@ -102,7 +102,7 @@ test(`S2 ${CASES} decisions are those of the reference (seed ${SEED}, RULES_SEED
   }
 });
 
-test(`S2 who covers a role's rules can do all that the role can (seed ${SEED}, RULES_SEED=… to repeat)`, () => {
+test(`S2 rules that cover a role allow everything that the role allows (seed ${SEED}, RULES_SEED=… to repeat)`, () => {
   const random = seededRandom(SEED);
   let covered = 0;
   for (let i = 0; i < CASES; i++) {

@@ -10,7 +10,7 @@ import {
 import { attempt } from '@kubelab/component-base';
 import type { AccessRequest } from './authorizer.ts';
 
-/** Leaves out requirements that are unknown: without them, the question is about more objects. */
+/** Omits unsupported requirements. That is safe, because the review then covers more objects. */
 export function fieldSelectorText(selector: FieldSelectorAttributes | undefined): string | undefined {
   if (selector?.rawSelector) return selector.rawSelector;
   const requirements = (selector?.requirements ?? []).flatMap(({ key, operator, values = [] }) => {
@@ -38,7 +38,7 @@ const REVIEW_OPERATORS: Readonly<Partial<Record<LabelOperator, string>>> = {
   '!': 'DoesNotExist',
 };
 
-/** The selectors for a review, without what cannot be understood. */
+/** The selectors for an access review, omitting any that cannot be parsed. */
 export function selectorAttributes({
   selector,
   labelSelector,
@@ -63,7 +63,7 @@ export function selectorAttributes({
   };
 }
 
-/** An invalid selector is refused when the request is carried out. */
+/** An invalid selector is rejected when the request is carried out. */
 function requirementsOf<T>(read: () => T[]): T[] {
   return attempt(read) ?? [];
 }

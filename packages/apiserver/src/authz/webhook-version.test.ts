@@ -10,7 +10,7 @@ interface Review {
   readonly spec: Readonly<Record<string, unknown>>;
 }
 
-test('webhooks that know only v1beta1 are asked about tokens and permissions in that version', async (t) => {
+test('v1beta1 token and authorization webhooks receive v1beta1 reviews', async (t) => {
   const asked: Review[] = [];
   const server = createServer((request, response) => {
     const chunks: Buffer[] = [];

@@ -64,11 +64,11 @@ export class WebhookAuthorizer implements Authorizer {
     const review = reviewOf(spec, version);
     let status: SubjectAccessReview['status'];
     try {
-      ({ status } = await this.#client.askPersistently<SubjectAccessReview>(timeoutMs, review, {
+      ({ status } = await this.#client.askWithRetries<SubjectAccessReview>(timeoutMs, review, {
         clock: this.#clock,
       }));
     } catch (error) {
-      this.#log.warn('the authorization webhook could not be asked', { name, err: errorMessage(error) });
+      this.#log.warn('failed to call the authorization webhook', { name, err: errorMessage(error) });
       return failed;
     }
     const { allowed = false, denied = false, reason = '' } = status ?? {};
@@ -80,7 +80,7 @@ export class WebhookAuthorizer implements Authorizer {
     return decision;
   }
 
-  /** False if any condition is, and undefined if none is but one cannot be evaluated. */
+  /** Returns false if any condition is false. Otherwise returns undefined if one cannot be evaluated. */
   #matches(spec: SubjectAccessReview['spec']): boolean | undefined {
     const request = fromJson(spec);
     let isKnown = true;

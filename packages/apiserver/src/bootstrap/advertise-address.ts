@@ -4,14 +4,14 @@ import type { ApiServerFlags } from '../flags.ts';
 
 /** The configured address, or else the listen address, or else the first address that is not loopback. */
 export function advertiseAddress(flags: ApiServerFlags): string {
-  const told = flags['advertise-address'];
-  if (told !== undefined) return told;
+  const configured = flags['advertise-address'];
+  if (configured !== undefined) return configured;
   const [bound = ''] = splitList(flags['bind-address']);
   if (bound !== '0.0.0.0' && bound !== '::') return bound;
   const own = Object.values(networkInterfaces())
     .flatMap((list) => list ?? [])
     .filter(({ internal, family, scopeid }) => !internal && (family === 'IPv4' || scopeid === 0));
-  // The Service `kubernetes` is of the first family, and so has to be its endpoint.
+  // The Service `kubernetes` uses the primary IP family, so its endpoint must too.
   const wanted = ipFamilyOf(splitList(flags['service-cluster-ip-range'])[0] ?? '');
   return (own.find(({ family }) => family === wanted) ?? own[0])?.address ?? '127.0.0.1';
 }

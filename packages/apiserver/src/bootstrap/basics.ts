@@ -14,12 +14,12 @@ const PRIORITY_CLASSES = [
   {
     name: 'system-node-critical',
     value: 2_000_001_000,
-    description: 'For pods their node cannot do without.',
+    description: 'For critical pods that must stay on their node.',
   },
   {
     name: 'system-cluster-critical',
     value: 2_000_000_000,
-    description: 'For pods the cluster cannot do without, on whichever node they run.',
+    description: 'For critical pods that the cluster needs, but that can move to another node.',
   },
 ] as const;
 
@@ -85,10 +85,10 @@ export function wantedAuthentication({ clientCa, frontProxyCa }: Authorities): W
         }),
   };
   const object = named('v1', 'ConfigMap', 'extension-apiserver-authentication');
-  const wish = { ...object, metadata: { ...object.metadata, namespace: 'kube-system' }, data };
+  const desired = { ...object, metadata: { ...object.metadata, namespace: 'kube-system' }, data };
   const isSame = (stored: object): boolean => semanticEqual((stored as { data?: unknown }).data, data);
   return [
-    wanted(must(findResource('', 'v1', 'configmaps')), wish, (stored) =>
+    wanted(must(findResource('', 'v1', 'configmaps')), desired, (stored) =>
       isSame(stored) ? undefined : { ...stored, data },
     ),
   ];

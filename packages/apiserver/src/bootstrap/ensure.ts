@@ -6,14 +6,14 @@ import type { RelatedKeys, Objects } from '../registry/objects.ts';
 /** The store allows 128 operations in one transaction. */
 const TXN_OBJECTS_MAX = 60;
 
-/** An object that must exist. If it does, `complete` adds what is missing, or returns undefined if nothing is. */
+/** An object that must exist. If it already does, `complete` returns it with missing parts added, or undefined if none are missing. */
 export interface Wanted<T extends KubeObject = KubeObject> {
   readonly resource: ServedResource;
   readonly object: T;
   readonly complete?: ((stored: T, wanted: T) => T | undefined) | undefined;
 }
 
-/** Connects the types of an object and its `complete`, which is not possible in a list of different kinds. */
+/** Checks that the object and its `complete` have the same type, which a list of mixed kinds cannot express. */
 export function wanted<T extends KubeObject>(
   resource: ServedResource,
   object: T,

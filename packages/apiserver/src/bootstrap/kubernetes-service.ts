@@ -61,7 +61,7 @@ export class MasterService {
   }
 
   async stop(): Promise<void> {
-    // A server whose port was taken must not remove the key of the server that has it.
+    // A server that failed to start because its port was in use must not remove the key of the server on that port.
     if (!this.#isRunning) return;
     this.#isRunning = false;
     this.#timer?.cancel();
@@ -125,7 +125,7 @@ export class MasterService {
 
   async #alive(): Promise<string[]> {
     const found = await this.#options.store.range({ key: MASTER_LEASES, rangeEnd: prefixEnd(MASTER_LEASES) });
-    // Upstream's servers have keys without a port, which outlast them for some seconds.
+    // Skip the keys of upstream's API servers, which have no port and remain for a few seconds after those servers stop.
     const own = found.kvs.filter(({ value }) => !hasEnvelope(value));
     return own.map((kv) => kv.key.slice(MASTER_LEASES.length)).toSorted();
   }
@@ -142,7 +142,7 @@ export class MasterService {
       subsets: byPort.map(({ addresses, ports }) => ({ addresses: addresses.map((ip) => ({ ip })), ports })),
     };
     await this.#write(Endpoints, endpoints);
-    // A slice has a single list of ports. The ports of servers only differ if they share one address, like processes on one machine.
+    // A slice has only one list of ports. Servers only use different ports if they share an address, as processes on one machine do.
     const first = byPort[0];
     const slice: EndpointSlice = {
       kind: 'EndpointSlice',

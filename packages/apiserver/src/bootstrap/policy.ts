@@ -16,7 +16,7 @@ const AUTOUPDATE = 'rbac.authorization.kubernetes.io/autoupdate';
 type RoleLike = KubeObject & { rules?: PolicyRule[] | null; aggregationRule?: unknown };
 type BindingLike = KubeObject & { roleRef: RoleRef; subjects?: Subject[] };
 
-/** The bootstrap roles and bindings. Existing ones get the missing rules and subjects of this version, and lose nothing. */
+/** The bootstrap roles and bindings. Missing rules and subjects are added to existing ones, and nothing is removed. */
 export function wantedPolicy(): Wanted[] {
   const clusterRoles = rbac('clusterroles');
   const clusterRoleBindings = rbac('clusterrolebindings');

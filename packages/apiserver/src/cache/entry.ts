@@ -71,7 +71,7 @@ export class CacheEntry {
     return this.#piecesFrom(headOf(this.#frameType).length);
   }
 
-  /** `wholeBytes` from the key `metadata` on, for the items of lists. `typeLength` is that of `{"kind":"Pod","apiVersion":"v1",`. */
+  /** `wholeBytes` starting at the key `metadata`, for list items. `typeLength` is the length of `{"kind":"Pod","apiVersion":"v1",`. */
   untypedBytes(typeLength: number): readonly Buffer[] {
     const head = headOf(this.#frameType).length;
     const usual = head + typeLength;
@@ -138,7 +138,7 @@ export class CacheEntry {
     return new CacheEntry(this.key, revision, { frame, type, managed });
   }
 
-  /** Selectors read all objects, so they keep only labels and fields: a parsed object is several times as large as its text. */
+  /** Selectors scan all objects, so only labels and fields are cached for them. A parsed object is several times as large as its text. */
   get labels(): Readonly<Record<string, string>> {
     this.#labels ??= (this.#object ?? this.copy()).metadata.labels ?? {};
     return this.#labels;
@@ -216,7 +216,7 @@ function filled(buffer: Buffer, parts: readonly Uint8Array[]): Buffer {
   return buffer;
 }
 
-/** Memory for a text that is only needed until the next one, so that most texts need no memory of their own. */
+/** A reusable buffer for text that is only needed until the next call. It avoids most allocations. */
 const scratch = Buffer.allocUnsafeSlow(64 * 1024);
 
 function forNow(parts: readonly Uint8Array[]): Buffer {
@@ -233,7 +233,7 @@ const METADATA = Buffer.from('"metadata":{');
 const VERSION_KEY = Buffer.from('"resourceVersion":"');
 /**
  * Stored objects begin with kind and apiVersion, so metadata comes within this distance. Objects written by other programs may need the
- * slower way.
+ * slow path.
  */
 const METADATA_WITHIN_BYTES = 256;
 

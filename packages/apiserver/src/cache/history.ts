@@ -12,7 +12,7 @@ export interface CacheEvent {
 
 export interface HistoryLimits {
   readonly eventsMax: number;
-  /** Newer events are kept up to `eventsMax`. Older ones are dropped if there are more than `eventsMin`. */
+  /** Events newer than this are kept, up to `eventsMax`. Older events are dropped once there are more than `eventsMin`. */
   readonly keepMs: number;
   readonly eventsMin: number;
 }
@@ -46,7 +46,7 @@ export class History {
     this.trim(event.atMs);
   }
 
-  /** Drops the events that are too many or too old. */
+  /** Drops events that exceed the count or age limit. */
   trim(nowMs: number): void {
     const { eventsMax, eventsMin, keepMs } = this.#limits;
     while (this.length > eventsMax) this.#drop();

@@ -1,6 +1,5 @@
 import type { ResourceCache } from './resource-cache.ts';
 
-/** `/registry/` */
 export const REGISTRY = '/registry/';
 
 interface Prefix {

@@ -6,7 +6,7 @@ import { CacheEntry, encodeForStore } from './entry.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('an entry gives back its object with and without managed fields, whatever its text holds', () => {
+test('a cache entry returns any object correctly, with and without managed fields', () => {
   const word = fc.oneof(
     fc.string(),
     fc.constantFrom('"managedFields":[', '\\', '"}]', '{[', ',"managedFields":[{}]'),

@@ -1,12 +1,15 @@
 /**
- * Go writes some fields that have no value as `null`, and scripts and generated clients expect them. They are in the stored text, which is
- * the answer, and in no parsed object.
+ * Go serializes some unset fields as `null`, and scripts and generated clients expect that. The nulls are added to the stored text, which
+ * is sent in responses, but never appear in parsed objects.
  */
 import type { KubeObject } from '@kubelab/api';
 
 type Fields = Record<string, unknown>;
 
-/** `true` marks such a field. Other entries lead to some, through objects and through every element of a list. */
+/**
+ * A tree of field names, in which `true` marks a field that is written as `null`. A subtree applies to an object or to each element of a
+ * list.
+ */
 interface Places {
   readonly [field: string]: true | Places;
 }

@@ -21,7 +21,7 @@ function stored(step: string): Buffer {
   return encodeForStore({ kind: 'Pod', apiVersion: 'v1', metadata });
 }
 
-test('the entry of a write is shared with the event of the same revision, and with no other', () => {
+test('a write shares its cache entry only with the event of the same revision', () => {
   const cache = new ResourceCache();
   const created = cache.written('ns/p', 5, stored('created'), 'ADDED');
   assert.equal(cache.get('ns/p'), undefined);
@@ -42,7 +42,7 @@ const changeOf = fc.record({
 });
 const changes = fc.array(changeOf, { size: 'medium' });
 
-test('a watch that is found by an index gets the events of one that checks every change', () => {
+test('an indexed watch gets the same events as one that checks every change', () => {
   const eventsOf = (watcher: Watcher) =>
     watcher.take().map((event) => 'entry' in event && event.entry.frame(event.type).toString());
   fc.assert(
@@ -73,7 +73,7 @@ test('a watch that is found by an index gets the events of one that checks every
   );
 });
 
-test('the labels and the protobuf that entries keep are those of their present text', () => {
+test("an entry's cached labels and protobuf match its current JSON", () => {
   fc.assert(
     fc.property(changes, (given) => {
       const cache = new ResourceCache();

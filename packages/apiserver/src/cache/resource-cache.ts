@@ -14,7 +14,7 @@ export class ResourceCache {
   readonly #entries = new Map<string, CacheEntry>();
   readonly #keys = new SortedKeys();
   readonly #watchers = new Set<Watcher>();
-  /** The same watchers by the changes that may concern them: all, or those of one topic. */
+  /** The same watchers, grouped by what they watch: everything, or one topic. */
   readonly #watchersByTopic = new Map<string, Set<Watcher>>();
   readonly #indexFunctions = new Map<string, IndexFunction>();
   /** A topic is one value of one index: `spec.nodeName=node-1`. */
@@ -45,7 +45,7 @@ export class ResourceCache {
     return this.#entries.size;
   }
 
-  /** The size of all objects, by that of a few of them. */
+  /** The total size of all objects, estimated from a sample. */
   get estimatedBytes(): number {
     let bytes = 0;
     let count = 0;
@@ -65,7 +65,7 @@ export class ResourceCache {
     return this.#history.floor;
   }
 
-  /** Whether the present content is also the state at `revision`. False if that is no longer known. */
+  /** Whether the current content is also the state at `revision`. False if that is no longer known. */
   isUnchangedSince(revision: number): boolean {
     return this.#history.since(revision)?.length === 0;
   }
@@ -110,7 +110,7 @@ export class ResourceCache {
   }
 
   /**
-   * To be called for a value that cannot be read. Watches see no deletion: they end, and reads fail with the reason until the value is
+   * Records a value that cannot be read. Instead of reporting a deletion, watches end, and reads fail with the reason until the value is
    * readable again.
    */
   putUnreadable(key: string, reason: string): void {
@@ -135,7 +135,9 @@ export class ResourceCache {
     return this.#unreadable.get(key);
   }
 
-  /** The entry of a value that this server has just written. It is shared with the event of that write, so that the value is read once. */
+  /**
+   * Returns the entry for a value that this server has just written. The write's watch event shares it, so that the value is parsed once.
+   */
   written(key: string, revision: number, value: Uint8Array, type: WatchEventType): CacheEntry {
     const entry = CacheEntry.fromStored(key, revision, value, type);
     this.#written.set(key, entry);
@@ -180,7 +182,7 @@ export class ResourceCache {
     return watcher;
   }
 
-  /** Starts a watch that begins with all present objects (ADDED), as of the cache's own revision. */
+  /** Starts a watch that begins with all existing objects (ADDED), as of the cache's own revision. */
   watchFromNow(
     revision: number,
     filter: WatchFilter,
@@ -198,7 +200,7 @@ export class ResourceCache {
     for (const watcher of this.#watchers) watcher.bookmark(revision);
   }
 
-  /** A resource that no longer changes would otherwise keep its last thousands of changes for ever. */
+  /** Without this, a resource that no longer changes would keep its last few thousand changes forever. */
   trimHistory(nowMs: number): void {
     this.#history.trim(nowMs);
   }
@@ -238,7 +240,7 @@ export class ResourceCache {
     for (const [name, values] of this.#indexFunctions)
       for (const value of values(entry.object)) topics.push(topicOf(name, value));
     for (const topic of topics) addTo(this.#keysByTopic, topic, entry.key);
-    // A copy has no room to grow, which would be most of its size.
+    // Copy the array to drop its spare capacity, which would be most of its size.
     if (topics.length > 0) this.#topicsByKey.set(entry.key, topics.slice());
     return topics;
   }

@@ -6,7 +6,7 @@ import { MemoryStore } from '../testing/memory-store.ts';
 import { encodeForStore } from './entry.ts';
 import { WatchCache } from './watch-cache.ts';
 
-test('CACHE-1 the revision only grows while writes arrive, and reaches the revision of the store', async (t) => {
+test("CACHE-1 the cache's revision never decreases during writes, and catches up with etcd", async (t) => {
   const store = new MemoryStore();
   const cache = new WatchCache({ store, clock: realClock, log: silentLogger });
   cache.add('/registry/pods/');

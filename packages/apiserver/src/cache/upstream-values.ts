@@ -20,7 +20,7 @@ export function hasEnvelope(value: Uint8Array): boolean {
   return value[0] === 0x6b && value[1] === 0x38 && value[2] === 0x73;
 }
 
-/** The value as this server would have stored it, or the reason why it cannot be read. */
+/** Converts a value to the form in which this server stores it, or returns the reason why it cannot be read. */
 export function inOwnForm(kv: KeyValue): KeyValue {
   const { key, value } = kv;
   if (!hasEnvelope(value) && value.at(-1) !== NEWLINE) return kv;
@@ -29,7 +29,7 @@ export function inOwnForm(kv: KeyValue): KeyValue {
   } catch (error) {
     if (!(error instanceof DecodeError || error instanceof SyntaxError || error instanceof TypeError))
       throw error;
-    // Other text is no object at all, and the cache leaves it out.
+    // Anything else is not an API object, and the cache skips it.
     if (!hasEnvelope(value)) return kv;
     return {
       ...kv,
@@ -71,7 +71,7 @@ interface OldDefinitionSpec extends OldVersion {
   readonly conversion?: Fields;
 }
 
-/** Upstream still stores definitions in v1beta1, where the spec has the fields that are the same in all versions. */
+/** Upstream still stores CRDs as v1beta1, where fields that all versions share are at the top of the spec. */
 function fromOldDefinition(object: KubeObject): KubeObject {
   if (object.apiVersion !== 'apiextensions.k8s.io/v1beta1') return object;
   const { spec } = object as KubeObject & { readonly spec: OldDefinitionSpec };

@@ -61,7 +61,7 @@ function summary(events: readonly OutEvent[]): string[] {
   });
 }
 
-test('CACHE-2 the cache holds what was stored before and after its start, with the resourceVersion put in', async () => {
+test('CACHE-2 the cache has objects written before and after it started, with their resourceVersion', async () => {
   const { store, cache, pods } = await fixture();
   await put(store, 'a');
   await cache.start();
@@ -74,7 +74,7 @@ test('CACHE-2 the cache holds what was stored before and after its start, with t
   cache.stop();
 });
 
-test('A2 a watch from a past version replays what it missed, in order, each once', async () => {
+test('A2 a watch from a past version replays the missed events in order, exactly once', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   await put(store, 'a');
@@ -88,7 +88,7 @@ test('A2 a watch from a past version replays what it missed, in order, each once
   cache.stop();
 });
 
-test('A2 an object that enters a selection is ADDED, one that leaves it is DELETED in its old state at the new version', async () => {
+test('A2 an object that starts to match a selector is ADDED, and one that stops is DELETED with its old state', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   const watcher = pods.watchFromNow(cache.revision, onlyBlue, { wantsBookmarks: false });
@@ -102,7 +102,7 @@ test('A2 an object that enters a selection is ADDED, one that leaves it is DELET
   cache.stop();
 });
 
-test('A2 a watch from before the kept history is refused', async () => {
+test('A2 a watch from before the retained history is rejected', async () => {
   const { store, cache, pods } = await fixture();
   await put(store, 'a');
   await cache.start();
@@ -110,7 +110,7 @@ test('A2 a watch from before the kept history is refused', async () => {
   cache.stop();
 });
 
-test('a resource that no longer changes forgets all but its last changes when they are old', async () => {
+test('the history of an idle resource is trimmed to its latest changes', async () => {
   const clock = new FakeClock();
   const cache = new WatchCache({ store: new MemoryStore(), clock, log: silentLogger });
   const pods = cache.add('/registry/pods/');
@@ -126,7 +126,7 @@ test('a resource that no longer changes forgets all but its last changes when th
   cache.stop();
 });
 
-test('A2 after a lost history the cache loads anew, ends open watches and refuses old versions', async () => {
+test('A2 after losing its history the cache reloads, ends open watches and rejects old versions', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   await cache.waitFor(await put(store, 'a'), 1000);
@@ -146,7 +146,7 @@ test('A2 after a lost history the cache loads anew, ends open watches and refuse
   cache.stop();
 });
 
-test('a reader that is too slow is closed at a bounded buffer', async () => {
+test('a slow watcher is closed when its buffer is full', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   const watcher = pods.watchFromNow(cache.revision, everything, { wantsBookmarks: false });
@@ -175,7 +175,7 @@ test('E1 a fresh read sees every write acknowledged before it, even when the wat
   cache.stop();
 });
 
-test('readers of one turn share one question to the store', async () => {
+test('reads in the same event loop turn share one request to etcd', async () => {
   const { store, cache } = await fixture();
   await cache.start();
   let asked = 0;

@@ -5,7 +5,7 @@ import { KeyMap, REGISTRY } from './key-map.ts';
 import { ResourceCache } from './resource-cache.ts';
 import { inOwnForm } from './upstream-values.ts';
 
-/** A key that is never written, so that reading it costs the store no more than agreeing on its revision. */
+/** A key that is never written. Reading it is the cheapest way to get etcd's current revision. */
 const PROBE_KEY = '/registry/health';
 const PAGE_KEYS = 500;
 const RELOAD_PAUSE_MS = 500;
@@ -31,7 +31,7 @@ export class WatchCache {
   readonly #log: Logger;
   readonly #keys = new KeyMap();
   readonly #caches = new Set<ResourceCache>();
-  /** Keys without a cache: objects of definitions that are not served yet. */
+  /** Keys that have no cache: custom objects whose CRD is not served yet. */
   readonly #rest = new Map<string, KeyValue>();
   readonly #waiters = new Set<RevisionWaiter>();
   readonly #listeners: (() => void)[] = [];
@@ -113,7 +113,7 @@ export class WatchCache {
         await this.#load();
         return;
       } catch (error) {
-        this.#log.warn('load of the watch cache failed, trying again', { err: errorMessage(error) });
+        this.#log.warn('failed to load the watch cache, retrying', { err: errorMessage(error) });
         await this.#clock.sleep(RELOAD_PAUSE_MS);
       }
     }
@@ -139,12 +139,12 @@ export class WatchCache {
     return [...this.#caches].reduce((sum, cache) => sum + cache.watcherCount, 0);
   }
 
-  /** The store's present revision. If that has gone back, the store was restored from a snapshot, and the cache is loaded again. */
+  /** Returns etcd's current revision. If it has decreased, etcd was restored from a snapshot, and the cache is reloaded. */
   async storeRevision(): Promise<number> {
     const before = this.#revision;
     const { revision } = await this.#store.range({ key: PROBE_KEY, countOnly: true });
     if (this.#synced && revision < Math.min(before, this.#revision)) {
-      this.#log.warn('the store has gone back to an earlier revision, loading anew', {
+      this.#log.warn('etcd was restored to an earlier revision, reloading the watch cache', {
         from: before,
         to: revision,
       });
@@ -156,7 +156,7 @@ export class WatchCache {
     return revision;
   }
 
-  /** Whether a client can only know this revision from before the store was restored. */
+  /** Whether this revision dates from before etcd was restored, and no longer exists. */
   isLost(revision: number): boolean {
     return revision > this.#revision && revision <= this.#lostRevision;
   }
@@ -242,11 +242,12 @@ export class WatchCache {
         },
         onProgress: (revision) => this.#reached(Math.max(revision, this.#revision)),
         onConnected: (revision) => {
-          // A member that lags is behind too, so only a linearizable read can tell. If it fails, the next reader repeats it.
+          // A lower revision may just come from a lagging etcd member, so confirm with a linearizable read. If that fails, the next reader
+          // retries.
           if (revision < this.#revision) this.storeRevision().catch(() => undefined);
         },
         onClosed: (reason, error) => {
-          this.#log.warn('the watch on the store ended, loading anew', { reason, err: error?.message });
+          this.#log.warn('the etcd watch ended, reloading the watch cache', { reason, err: error?.message });
           this.#synced = false;
           void this.#reload();
         },
@@ -260,7 +261,7 @@ export class WatchCache {
     try {
       await this.#load();
     } catch (error) {
-      this.#log.warn('load of the watch cache failed, trying again', { err: errorMessage(error) });
+      this.#log.warn('failed to load the watch cache, retrying', { err: errorMessage(error) });
       await this.#reload();
     }
   }
@@ -282,7 +283,7 @@ export class WatchCache {
 
   #putUnreadable({ key, unreadable }: KeyValue): void {
     const at = this.#keys.find(key);
-    this.#log.error('a value in the store cannot be read', { key, err: unreadable });
+    this.#log.error('a value in etcd cannot be read', { key, err: unreadable });
     at?.cache.putUnreadable(at.key, unreadable ?? '');
   }
 
@@ -292,7 +293,7 @@ export class WatchCache {
       return read();
     } catch (error) {
       if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
-      this.#log.error('the store holds a value that is no API object', {
+      this.#log.error('a value in etcd is not an API object', {
         key: storeKey,
         err: errorMessage(error),
       });

@@ -2,7 +2,7 @@ import type { ApiError, Status } from '@kubelab/api';
 import type { CacheEntry, WatchEventType } from './entry.ts';
 import type { CacheEvent } from './history.ts';
 
-/** An event of one watch: a change as this watch has to see it, or a bookmark. */
+/** An event for one watch: a change as seen through that watch's selectors, or a bookmark. */
 export type OutEvent =
   | { readonly type: WatchEventType; readonly entry: CacheEntry; readonly previous?: CacheEntry }
   | { readonly type: 'BOOKMARK'; readonly revision: number; readonly initialEventsEnd: boolean }
@@ -44,7 +44,7 @@ export class RefusedWatch implements EventSource {
 }
 
 export interface WatchFilter {
-  /** A quick check before the selectors: the beginning of the key (`default/`). */
+  /** A key prefix such as `default/`, which is a cheap check before the selectors. */
   readonly keyPrefix: string;
   /** The complete key, if the watch is for one object. */
   readonly key?: string | undefined;
@@ -166,7 +166,7 @@ export class Watcher implements EventSource {
   }
 }
 
-/** A change on its way to the watches. Those that see it alike get the same event, so that it can be encoded once for them all. */
+/** A change that is being dispatched to watches. Watches that see it the same way share one event, so that it is encoded only once. */
 export class Change {
   readonly revision: number;
   readonly entry: CacheEntry;
@@ -183,7 +183,7 @@ export class Change {
     this.#isDeletion = type === 'delete';
   }
 
-  /** With selectors, an object that starts to match is ADDED, and one that stops to match is DELETED with its last matching state. */
+  /** With selectors, an object that starts to match is ADDED, and one that stops matching is DELETED with its last matching state. */
   seenBy(filter: Pick<WatchFilter, 'matches'>): OutEvent | undefined {
     const { entry, revision } = this;
     const previous = this.#previous;

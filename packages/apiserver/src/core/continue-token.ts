@@ -1,6 +1,6 @@
 import { errors } from '@kubelab/api';
 
-/** Stands for a list that continues with the present state, because its own revision was compacted. */
+/** Marks a list that continues at the latest revision, because its original revision was compacted. */
 export const NEWEST_REVISION = -1;
 
 /** The position at which the next page of a list starts, and its revision. */
@@ -26,7 +26,7 @@ export function decodeContinue(token: string): ContinueToken {
   try {
     const parsed = JSON.parse(Buffer.from(token, 'base64url').toString()) as Record<string, unknown>;
     const { v, rv, start, sinceMs } = parsed;
-    const isSound =
+    const isValid =
       v === 'meta.k8s.io/v1' &&
       typeof rv === 'number' &&
       Number.isSafeInteger(rv) &&
@@ -34,7 +34,7 @@ export function decodeContinue(token: string): ContinueToken {
       typeof start === 'string' &&
       start !== '' &&
       start.length <= KEY_LENGTH_MAX;
-    if (isSound) return { revision: rv, start, ...(typeof sinceMs === 'number' && { sinceMs }) };
+    if (isValid) return { revision: rv, start, ...(typeof sinceMs === 'number' && { sinceMs }) };
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
   }

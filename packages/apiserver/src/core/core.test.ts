@@ -40,7 +40,7 @@ for (const [method, path, query, want] of PATHS) {
   });
 }
 
-test('S1 a name that hides a slash, or is no percent-encoding, is refused', () => {
+test('S1 a name with an encoded slash or invalid percent-encoding is rejected', () => {
   for (const path of [
     '/api/v1/namespaces/a%2Fb/pods',
     '/api/v1/namespaces/a/pods/..%2Fb',
@@ -70,7 +70,7 @@ for (const [accept, want] of ACCEPTS) {
   });
 }
 
-test('objects without protobuf messages are answered in another form; their metadata has one', () => {
+test('kinds without protobuf messages fall back to another format, but their metadata supports protobuf', () => {
   const protobuf = 'application/vnd.kubernetes.protobuf';
   const forms = { hasMessages: false, hasTable: true };
   assert.equal(negotiate(protobuf, forms), undefined);
@@ -109,7 +109,7 @@ for (const [query, verb, want] of RULES) {
   });
 }
 
-test('a continue token survives the round trip; any other text is refused', () => {
+test('a continue token survives the round trip; any other text is rejected', () => {
   const token = { revision: 7, start: 'ns/web' };
   assert.deepEqual(decodeContinue(encodeContinue(token)), token);
   for (const text of [

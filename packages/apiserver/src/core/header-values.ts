@@ -1,6 +1,6 @@
 import type { ApiRequest } from './messages.ts';
 
-/** All values of a header that may be repeated. A value may contain commas, as the names of groups in a directory do. */
+/** All values of a header that may be repeated. A value may itself contain commas, as LDAP group names do. */
 export function headerValues(
   { headers, valuesOf }: Pick<ApiRequest, 'headers' | 'valuesOf'>,
   name: string,
@@ -10,7 +10,7 @@ export function headerValues(
   return (valuesOf?.(name) ?? [single]).filter((value) => value !== '');
 }
 
-/** The values in a list of names and values, as Node.js has the headers of a request. */
+/** Finds a header's values in Node's `rawHeaders`, a flat list of names and values. */
 export function valuesIn(rawHeaders: readonly string[], name: string): string[] {
   return rawHeaders.filter((_, index) => index % 2 === 1 && rawHeaders[index - 1]?.toLowerCase() === name);
 }

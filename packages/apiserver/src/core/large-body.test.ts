@@ -5,7 +5,7 @@ import { LargeBody } from './large-body.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('the pieces of a large body are full, and together they are the whole body', () => {
+test('a large body is split into full-size chunks that add up to the whole body', () => {
   const parts = fc.array(fc.uint8Array({ maxLength: 20 }));
   fc.assert(
     fc.property(parts, fc.integer({ min: 1, max: 30 }), (given, pieceBytes) => {

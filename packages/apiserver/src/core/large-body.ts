@@ -1,6 +1,6 @@
 /**
- * The body of a large response, which consists of many small parts: the texts of a list's objects. The parts are joined while they are
- * sent, because memory for the whole body would cost more time than everything else in a list.
+ * The body of a large response, made up of many small parts: the JSON of each object in a list. The parts are joined while they are sent,
+ * because allocating one buffer for the whole body would take longer than the rest of the request.
  */
 export class LargeBody {
   readonly length: number;
@@ -13,7 +13,7 @@ export class LargeBody {
     this.length = length;
   }
 
-  /** The body in pieces of this size, but for the last. They share their memory, so each is valid until the next one is asked for. */
+  /** Yields the body in chunks of this size; the last may be shorter. The chunks share one buffer, so each is only valid until the next. */
   *pieces(pieceBytes: number): Iterable<Uint8Array> {
     const piece = Buffer.allocUnsafeSlow(Math.min(pieceBytes, this.length));
     let at = 0;

@@ -66,7 +66,7 @@ function versionRule(
   if (hasContinue && text !== '' && text !== '0')
     throw errors.badRequest('specifying resource version is not allowed when using continue');
   const rule = fromText(text);
-  // All pages of a list must have the same state, so a page for a given version is exactly of that version.
+  // All pages of a list must come from the same revision, so a paginated request for a given version uses exactly that version.
   return rule.type === 'not-older' && isPage ? { type: 'exact', revision: rule.revision } : rule;
 }
 

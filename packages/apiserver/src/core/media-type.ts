@@ -5,7 +5,7 @@ export interface Negotiated {
   /** The Content-Type of the response. */
   readonly contentType: string;
   readonly version: 'v1' | 'v1beta1';
-  /** Whether the client has asked for the metadata of a list. */
+  /** Whether the client asked for a PartialObjectMetadataList. */
   readonly isOfList?: boolean;
 }
 
@@ -20,9 +20,12 @@ const ACCEPT_TYPES_MAX = 32;
 
 /** The formats that a resource supports. */
 export interface Forms {
-  /** Whether the kind has protobuf messages. Custom resources do not, but their metadata can be encoded. Tables never are protobuf. */
+  /**
+   * Whether the kind has protobuf messages. Custom resources do not, but their metadata can be encoded. Tables are never encoded as
+   * protobuf.
+   */
   readonly hasMessages: boolean;
-  /** Whether there are tables. Reviews and bindings, which are only created, have none. */
+  /** Whether the resource has a table form. Reviews and bindings, which can only be created, do not. */
   readonly hasTable: boolean;
 }
 
@@ -38,7 +41,7 @@ export function negotiate(accept: string | undefined, forms = EVERY_FORM): Negot
   return undefined;
 }
 
-/** The types of an `Accept` header by falling `q`, then named ones before wildcards, then in their order. `q=0` excludes a type. */
+/** The types in an `Accept` header, sorted by descending `q`, then specific types before wildcards. `q=0` excludes a type. */
 export function acceptedClauses(accept: string): MediaType[] {
   const weightOf = ({ params: { q = '1' } }: MediaType) => (Number.isNaN(Number(q)) ? 1 : Number(q));
   const wildcardsOf = ({ type }: MediaType) => type.split('*').length;

@@ -70,7 +70,7 @@ export interface WatchResponse extends ResponseBase {
   readonly kind: 'watch';
   readonly watcher: EventSource;
   readonly encoder: WatchEncoder;
-  /** The server ends the watch regularly after this time. */
+  /** The server ends the watch normally after this time. */
   readonly timeoutMs: number;
 }
 

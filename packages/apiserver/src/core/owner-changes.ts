@@ -1,6 +1,8 @@
 import { type KubeObject, semanticEqual } from '@kubelab/api';
 
-/** Whether only owners and finalizers differ, which the garbage collector changes in objects that it could not write otherwise. */
+/**
+ * Whether only ownerReferences and finalizers differ. The garbage collector changes these even on objects that it cannot otherwise write.
+ */
 export function changesOnlyOwners(object: KubeObject, old: KubeObject): boolean {
   const { ownerReferences, finalizers, managedFields, resourceVersion } = old.metadata;
   const metadata = { ...object.metadata, ownerReferences, finalizers, managedFields, resourceVersion };

@@ -1,6 +1,6 @@
 /**
  * Removed versions that old tutorials and manifests still use. The response is upstream's 404 with a warning that names the successor.
- * kubectl finds by discovery that the version does not exist and sends no request, so only other clients get the warning.
+ * kubectl learns from discovery that the version does not exist and sends no request, so only other clients get the warning.
  */
 const REMOVED: Readonly<Record<string, readonly [since: string, successor: string, resources: string]>> = {
   'admissionregistration.k8s.io/v1beta1': [
@@ -42,8 +42,8 @@ export function removedVersionHint(info: {
 }): string | undefined {
   const asked = `${info.group}/${info.version}`;
   if (asked === 'extensions/v1beta1' && info.resource === 'ingresses')
-    return 'ingresses of extensions/v1beta1 are gone since v1.22; use networking.k8s.io/v1';
+    return 'ingresses of extensions/v1beta1 were removed in v1.22; use networking.k8s.io/v1';
   const [since, successor, resources = ''] = Object.hasOwn(REMOVED, asked) ? (REMOVED[asked] ?? []) : [];
   if (!resources.split(' ').includes(info.resource)) return undefined;
-  return `${info.resource} of ${asked} are gone since ${since}; use ${successor}`;
+  return `${info.resource} of ${asked} were removed in ${since}; use ${successor}`;
 }

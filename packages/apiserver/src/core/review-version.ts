@@ -1,4 +1,4 @@
-/** Whether a webhook is sent reviews of the current version, or of the one before it. */
+/** The API version of the reviews that a webhook receives. */
 export type ReviewVersion = 'v1' | 'v1beta1';
 
 export const reviewVersionOf = (text: string | undefined): ReviewVersion =>

@@ -1,7 +1,7 @@
 import { type EndpointSlice, getCondition, type KubeObject, type Pod, type ReplicaSet } from '@kubelab/api';
 
-/** A few words about an object that was just written, by which the steps of a trace can be told apart. They contain no user's text. */
-export function stateWords(
+/** A short summary of an object's state after a write, to tell the steps of a trace apart. It contains no user-supplied text. */
+export function stateSummary(
   group: string,
   resource: string,
   subresource: string,

@@ -5,7 +5,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The year 2255. Later times would not be exact as microseconds. */
 const TIME_MS_MAX = 9e12;
 
-/** Undefined for a text that is no JSON. */
+/** Returns undefined if the text is not valid JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -16,8 +16,8 @@ export function parseJson(text: string): unknown {
 }
 
 /**
- * The known fields of a note within their limits; undefined if the value is no note.
- * TRACE-2: no note can make a request fail, or hold more than its limits.
+ * Returns the known fields of a note, cut to their limits, or undefined if the value is not a note.
+ * TRACE-2: a note can neither make a request fail nor exceed its limits.
  */
 export function noteOf(value: unknown): TraceNote | undefined {
   const { by, causes, work, node, service } = fieldsOf(value);

@@ -1,9 +1,9 @@
-/** The known fields of a configuration file: `true` for a value of any kind, a list for a list of such objects. */
+/** The known fields of a configuration file. `true` accepts any value, and an array describes a list of objects. */
 export interface Shape {
   readonly [field: string]: true | Shape | readonly [Shape];
 }
 
-/** Throws an Error that names all fields of a configuration that do not exist, as Kubernetes does for a strict file. */
+/** Throws an Error that names all unknown fields of a configuration, like Kubernetes' strict decoding. */
 export function refuseUnknownFields(value: unknown, shape: Shape): void {
   const unknown = [...unknownFields(value, shape, '')];
   if (unknown.length === 0) return;

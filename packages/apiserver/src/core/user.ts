@@ -32,7 +32,7 @@ export function serviceAccountGroups(namespace: string): string[] {
   return [GROUP_SERVICE_ACCOUNTS, `${GROUP_SERVICE_ACCOUNTS}:${namespace}`];
 }
 
-/** A user as objects of the API name one. */
+/** Converts a user to the API's `UserInfo`. */
 export function userInfo({ name, uid, groups, extra }: User): object {
   return {
     username: name,

@@ -59,7 +59,7 @@ suite('server-side apply to custom resources', () => {
   };
   const specOf = (object: KubeObject): unknown => (object as KubeObject & { spec: unknown }).spec;
 
-  test('fields that the schema does not declare stay, and have owners of their own', () => {
+  test('preserved unknown fields are kept, and have their own managers', () => {
     const one = apply(undefined, 'one', { free: { a: 1, list: [1] }, plain: true });
     const two = apply(one, 'two', { free: { b: 2 } });
     assert.deepEqual(specOf(two), { free: { a: 1, list: [1], b: 2 }, plain: true });
@@ -67,7 +67,7 @@ suite('server-side apply to custom resources', () => {
     assert.deepEqual(specOf(apply(two, 'one', { plain: true })), { free: { b: 2 }, plain: true });
   });
 
-  test('a key that is left out has its default', () => {
+  test('an omitted list key takes its default value', () => {
     const one = apply(undefined, 'one', { shelves: [{ name: 'x', side: 'left', size: '1' }] });
     const two = apply(one, 'two', { shelves: [{ name: 'x' }, { name: 'x', side: 'right' }] });
     const { shelves } = specOf(two) as { shelves: object[] };
@@ -78,7 +78,7 @@ suite('server-side apply to custom resources', () => {
     );
   });
 
-  test('a list is gone with its last element', () => {
+  test("removing a list's last element removes the list", () => {
     const one = apply(undefined, 'one', { tags: ['a', 'b'] });
     assert.deepEqual(specOf(apply(one, 'one', { other: 1 })), { other: 1 });
   });

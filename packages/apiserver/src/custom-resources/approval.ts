@@ -1,4 +1,4 @@
-/** Definitions in groups of the Kubernetes project say in an annotation whether that project has approved them. */
+/** A CRD in a Kubernetes-owned group must state in an annotation whether the Kubernetes project has approved it. */
 import type { CustomResourceDefinition } from '@kubelab/api';
 
 export const APPROVAL_ANNOTATION = 'api-approved.kubernetes.io';
@@ -12,7 +12,7 @@ export interface Approval {
   readonly message: string;
 }
 
-/** Undefined for groups that need none. */
+/** Returns undefined for groups that need no approval. */
 export function approvalOf({ metadata, spec }: CustomResourceDefinition): Approval | undefined {
   if (!COMMUNITY_GROUP.test(spec.group)) return undefined;
   const text = metadata.annotations?.[APPROVAL_ANNOTATION] ?? '';

@@ -116,11 +116,12 @@ function describesNames(schema: Schema): boolean {
 function objectType(schema: Schema, isResource: boolean): CelType {
   const field = (name: string): CelType | undefined => {
     const property = unescapeField(name);
-    // A word of the language names a field too where the syntax allows it: `self.namespace`.
+    // A field named like a reserved word can be used unescaped where the syntax allows it, as in `self.namespace`.
     if (escapeField(property) !== name && !(property === name && /^[a-z]+$/.test(name))) return undefined;
     const own = propertyOf(schema, property);
     const ofResource = isResource ? propertyOf(RESOURCE, property) : undefined;
-    // In metadata, expressions can access the names, and more only if the schema describes the type and both names.
+    // Expressions can access `name` and `generateName` in metadata. Other fields need a schema that declares the type fields and both
+    // names.
     const found =
       property === 'metadata' && !describesNames(schema) ? (ofResource ?? own) : (own ?? ofResource);
     return found === undefined ? undefined : celTypeOf(found);

@@ -19,7 +19,7 @@ const AGE: CustomResourceColumnDefinition = {
   jsonPath: '.metadata.creationTimestamp',
 };
 
-/** Without columns of its own, a resource has its age. */
+/** A resource without custom columns gets an Age column. */
 export function printerOf(columns: readonly CustomResourceColumnDefinition[] = []): TablePrinter<KubeObject> {
   const shown = columns.length === 0 ? [AGE] : columns;
   const paths = shown.map(({ jsonPath }) => parseJsonPath(jsonPath) ?? ((): unknown[] => []));
@@ -40,8 +40,8 @@ function columnOf({
   jsonPath,
   priority = 0,
 }: CustomResourceColumnDefinition): ColumnDefinition {
-  const told = description ?? `Custom resource definition column (in JSONPath format): ${jsonPath}`;
-  return { name, type: type as ColumnDefinition['type'], format, description: told, priority };
+  const text = description ?? `Custom resource definition column (in JSONPath format): ${jsonPath}`;
+  return { name, type: type as ColumnDefinition['type'], format, description: text, priority };
 }
 
 /** Returns null if there is no value of the column's type; kubectl leaves the cell empty. */

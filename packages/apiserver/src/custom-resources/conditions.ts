@@ -74,7 +74,7 @@ export function planStatus(
     now,
   );
   const status = withApproval(named, crd, now);
-  // A definition that is established remains served, even if a later change of its names is refused.
+  // An established CRD stays served, even if a later change to its names is rejected.
   if (isEstablished(crd)) return status;
   const caBundle = crd.spec.conversion?.webhook?.clientConfig?.caBundle;
   const hasBadBundle = Boolean(caBundle) && caBundleProblem(caBundle ?? '') !== undefined;

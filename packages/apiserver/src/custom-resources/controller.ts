@@ -29,13 +29,13 @@ export class CustomResources {
   readonly #definition: ServedResource;
   readonly #cache: ResourceCache;
   readonly #cleanup: Cleanup;
-  /** The definitions at the last look, to find what has changed since. */
+  /** The CRDs as of the last check, used to find what has changed. */
   readonly #seen = new Map<string, { readonly entry: CacheEntry; readonly group: string }>();
   /** Definitions whose status has to be checked. */
   readonly #pending = new Set<string>();
-  /** Definitions without all of their names. They may get them when others of their group change. */
-  readonly #unnamed = new Set<string>();
-  readonly #ending = new Set<string>();
+  /** CRDs with a name conflict. They are checked again when another CRD in their group changes. */
+  readonly #conflicted = new Set<string>();
+  readonly #terminating = new Set<string>();
   /** The resources that each definition served at the last check. */
   readonly #shown = new Map<string, { readonly served: string; readonly prefix: string }>();
   #seenVersion = -1;
@@ -57,7 +57,7 @@ export class CustomResources {
       update: (name, decide) => this.#update(name, decide),
       storedAs: (crd) => this.#storedAs(crd),
     });
-    deps.objects.cache.onChange(() => this.#look());
+    deps.objects.cache.onChange(() => this.#sync());
   }
 
   /** Starts to write the status and to delete objects. */
@@ -70,8 +70,8 @@ export class CustomResources {
     this.#cleanup.stop();
   }
 
-  /** Called together with changes of the cache, so that a client that sees an established definition can use its resources. */
-  #look(): void {
+  /** Runs synchronously with cache changes, so that a client that sees an established CRD can use its resources immediately. */
+  #sync(): void {
     if (this.#cache.version !== this.#seenVersion) {
       this.#seenVersion = this.#cache.version;
       const entries = this.#cache.list();
@@ -88,30 +88,30 @@ export class CustomResources {
           this.#forget(name);
         }
       }
-      for (const name of this.#unnamed)
+      for (const name of this.#conflicted)
         if (groups.has(this.#seen.get(name)?.group ?? '')) this.#pending.add(name);
     }
     // The objects of these definitions may be gone now.
-    for (const name of this.#ending) this.#pending.add(name);
+    for (const name of this.#terminating) this.#pending.add(name);
     if (this.#pending.size > 0) this.#work();
   }
 
-  /** Takes note of a new or changed definition, and returns its group. */
+  /** Records a new or changed CRD, and returns its group. */
   #note(entry: CacheEntry): string {
     const crd = entry.object as CustomResourceDefinition;
     const { name } = entry;
     this.#seen.set(name, { entry, group: crd.spec.group });
     this.#pending.add(name);
     const include = (set: Set<string>, isIn: boolean): unknown => (isIn ? set.add(name) : set.delete(name));
-    include(this.#unnamed, conditionOf(crd, 'NamesAccepted')?.status !== 'True');
-    include(this.#ending, crd.metadata.deletionTimestamp !== undefined);
+    include(this.#conflicted, conditionOf(crd, 'NamesAccepted')?.status !== 'True');
+    include(this.#terminating, crd.metadata.deletionTimestamp !== undefined);
     this.#show(entry);
     return crd.spec.group;
   }
 
   #forget(name: string): void {
     this.#seen.delete(name);
-    for (const set of [this.#pending, this.#unnamed, this.#ending]) set.delete(name);
+    for (const set of [this.#pending, this.#conflicted, this.#terminating]) set.delete(name);
     this.#hide(name);
   }
 
@@ -119,14 +119,14 @@ export class CustomResources {
     const crd = entry.object as CustomResourceDefinition;
     const { metadata, spec, status } = crd;
     if (!isEstablished(crd)) return this.#hide(entry.name);
-    const isEnding = metadata.deletionTimestamp !== undefined;
-    const served = JSON.stringify([metadata.uid, metadata.generation, status?.acceptedNames, isEnding]);
+    const isBeingDeleted = metadata.deletionTimestamp !== undefined;
+    const served = JSON.stringify([metadata.uid, metadata.generation, status?.acceptedNames, isBeingDeleted]);
     if (this.#shown.get(entry.name)?.served === served) return;
     const prefix = `/registry/${spec.group}/${spec.names.plural}`;
     this.#deps.objects.open(prefix);
     const kind = servedKind(crd, entry.revision, this.#deps.callWebhook);
     // No objects can be created for a definition that is being deleted.
-    const resources = isEnding
+    const resources = isBeingDeleted
       ? kind.resources.map((one) => ({ ...one, verbs: one.verbs.filter((verb) => verb !== 'create') }))
       : kind.resources;
     this.#shown.set(entry.name, { served, prefix });

@@ -122,7 +122,7 @@ suite('conversion webhooks', () => {
     assert.deepEqual((await api.ask(`GET ${sites('v1')}`)).json.items[0].spec, { host: 'y.example' });
   });
 
-  test('lists, watches and deletions select by a field of the version that is not stored', async () => {
+  test('list, watch and deletecollection can select by a field of a non-storage version', async () => {
     const selected = `${sites('v2')}?fieldSelector=spec.address=here`;
     const { metadata } = await api.make(sites('v2'), { metadata: { name: 'in' }, spec: { address: 'here' } });
     await api.make(sites('v2'), { metadata: { name: 'out' }, spec: { address: 'there' } });
@@ -149,7 +149,7 @@ suite('conversion webhooks', () => {
     assert.equal((await api.ask(`DELETE ${sites('v1')}/in`)).code, 200);
   });
 
-  test('a webhook that fails, answers wrongly or loses objects is named with the reason', async () => {
+  test('the error names a webhook that fails, returns an invalid response or drops objects', async () => {
     const reasons: [(review: Review) => object | string, RegExp][] = [
       [() => 'no json', /failed: .*json parse error/],
       [
@@ -210,7 +210,7 @@ suite('conversion webhooks', () => {
     assert.equal((await api.ask(`GET ${sites('v2')}/a`)).code, 200, 'the webhook is back');
   });
 
-  test('objects move to a new storage version when they are written again, and then the old version can go', async () => {
+  test('rewriting objects migrates them to the new storage version, so the old one can be removed', async () => {
     const put = async (served: readonly string[]) => {
       const { metadata } = (await api.ask(`GET ${CRDS}/${NAME}`)).json;
       const { spec, ...rest } = definition('v2');
@@ -254,7 +254,7 @@ suite('conversion webhooks', () => {
     return `${reason}: ${message}`;
   };
 
-  test('a deleted definition stays while its objects cannot be converted, and its condition names the webhook', async () => {
+  test('a deleted CRD remains while its objects cannot be converted, and its condition names the webhook', async () => {
     await api.make(sites('v2'), { metadata: { name: 'held', finalizers: ['example.com/hold'] }, spec: {} });
     await patchDefinition(definition('v1').spec);
     answer = () => 'no json';

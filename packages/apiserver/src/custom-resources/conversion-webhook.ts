@@ -1,4 +1,4 @@
-/** Asks a conversion webhook for objects in another version, and checks what it answers, as upstream's `webhook_converter.go` does. */
+/** Calls a conversion webhook and validates its response, like upstream's `webhook_converter.go`. */
 import {
   type CustomResourceConversion,
   type CustomResourceDefinition,
@@ -14,7 +14,7 @@ import { isRecord, type Json } from './schema.ts';
 export type CallWebhook = (config: WebhookConfig, review: (uid: string) => object) => Promise<unknown>;
 export type WebhookConfig = NonNullable<NonNullable<CustomResourceConversion['webhook']>['clientConfig']>;
 
-/** Converts objects that all have another version than the desired one. The answer has them in the same order. */
+/** Converts objects, none of which is already in the desired version. The result is in the same order. */
 export async function convertByWebhook(
   crd: CustomResourceDefinition,
   objects: readonly KubeObject[],
@@ -54,7 +54,7 @@ export async function convertByWebhook(
   });
 }
 
-/** `uid` is undefined for reviews of v1beta1, whose answers need neither a version nor a uid. */
+/** `uid` is undefined for v1beta1 reviews, whose responses need neither a version nor a uid. */
 function convertedObjectsOf(answer: unknown, uid: string | undefined): readonly unknown[] {
   const { apiVersion, kind, response } = isRecord(answer) ? answer : {};
   if (uid !== undefined && (apiVersion !== 'apiextensions.k8s.io/v1' || kind !== 'ConversionReview')) {

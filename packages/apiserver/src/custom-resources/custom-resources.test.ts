@@ -112,7 +112,7 @@ suite('custom resources', () => {
   });
   after(() => api.stop());
 
-  test('a definition gets its names, its conditions and its stored versions', async () => {
+  test('a CRD gets accepted names, conditions and stored versions', async () => {
     const { spec, status } = await established('crontabs.stable.example.com');
     assert.deepEqual(
       [spec.names.singular, spec.names.listKind, spec.conversion],
@@ -152,7 +152,7 @@ suite('custom resources', () => {
     assert.equal((await api.ask(`DELETE ${TABS}/kept`)).code, 200);
   });
 
-  test('objects are defaulted, pruned, counted and listed in columns', async () => {
+  test('objects are defaulted, pruned, given a generation and listed with columns', async () => {
     const made = await api.ask(`POST ${TABS}`, {
       body: tab('one', { nonsense: 1, free: { a: { b: 1 } }, port: 'http', labels: { a: 'b' } }),
     });
@@ -186,7 +186,7 @@ suite('custom resources', () => {
     assert.equal(strategic.code, 415);
   });
 
-  test('what the schema or its rules refuse is refused with upstream’s field errors', async () => {
+  test("schema and CEL rule violations are rejected with upstream's field errors", async () => {
     const cases: readonly [object, RegExp][] = [
       [
         { replicas: 'x' },
@@ -219,7 +219,7 @@ suite('custom resources', () => {
     assert.match(messageOf(lost), /spec\.mode: Required value: mode was Safe/);
   });
 
-  test('status and scale are written through their own paths', async () => {
+  test('status and scale are written through their subresources', async () => {
     await api.make(TABS, { ...tab('scaled', { replicas: 2 }), status: { replicas: 9 } });
     assert.equal((await api.ask(`GET ${TABS}/scaled`)).json.status, undefined);
     const type = 'application/merge-patch+json';
@@ -238,7 +238,7 @@ suite('custom resources', () => {
     assert.equal((await api.ask(`GET ${TABS}/scaled`)).json.spec.replicas, 5);
   });
 
-  test('server-side apply owns fields and the items of lists with keys', async () => {
+  test('server-side apply tracks the ownership of fields and of associative list items', async () => {
     const apply = (manager: string, spec: object) =>
       api.ask(`PATCH ${TABS}/applied?fieldManager=${manager}`, {
         body: tab('applied', spec),
@@ -253,7 +253,7 @@ suite('custom resources', () => {
     assert.equal((await apply('b', { steps: [{ name: 'x', run: '3' }] })).code, 409);
   });
 
-  test('fields that the definition names can be selected by', async () => {
+  test('selectableFields can be used in field selectors', async () => {
     const found = await api.ask(`GET ${TABS}?fieldSelector=spec.mode%3DSafe`);
     assert.deepEqual(
       found.json.items.map((item: { metadata: { name: string } }) => item.metadata.name),
@@ -262,7 +262,7 @@ suite('custom resources', () => {
     assert.equal((await api.ask(`GET ${TABS}?fieldSelector=spec.image%3Dx`)).code, 400);
   });
 
-  test('discovery and OpenAPI know the kind', async () => {
+  test('the kind appears in discovery and OpenAPI', async () => {
     const list = await api.ask('GET /apis/stable.example.com/v1');
     assert.deepEqual(
       list.json.resources.map((r: { name: string }) => r.name),
@@ -282,7 +282,7 @@ suite('custom resources', () => {
     assert.ok('com.example.stable.v1.CronTab' in v2.json.definitions);
   });
 
-  test('OpenAPI v2 says nothing of the fields of a kind that may have any, as kubectl would refuse the others', async () => {
+  test('OpenAPI v2 omits the fields of a kind that preserves unknown ones, so that kubectl accepts them', async () => {
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
     const names = { plural: 'frees', kind: 'Free' };
     const versions = [{ name: 'v1', served: true, storage: true, schema }];
@@ -297,7 +297,7 @@ suite('custom resources', () => {
     assert.deepEqual(found, { type: 'object', 'x-kubernetes-group-version-kind': [kind] });
   });
 
-  test('a definition that cannot be is refused with upstream’s field errors', async () => {
+  test("an invalid CRD is rejected with upstream's field errors", async () => {
     const at = 'spec.validation.openAPIV3Schema';
     const withSpec = (spec: object) => ({
       versions: [
@@ -345,7 +345,7 @@ suite('custom resources', () => {
     }
   });
 
-  test('rules about the keys of a map are as cheap as upstream counts them', async () => {
+  test('rules on map keys have the same estimated cost as upstream', async () => {
     const labels = {
       type: 'object',
       maxProperties: 16,
@@ -357,7 +357,7 @@ suite('custom resources', () => {
     await api.make(CRDS, definition('badges', 'Badge', { versions }));
   });
 
-  test('rules that compare objects are as cheap as upstream counts them', async () => {
+  test('rules that compare objects have the same estimated cost as upstream', async () => {
     const item = { type: 'object', properties: { selector: { type: 'string' } } };
     const rules = {
       type: 'array',
@@ -370,7 +370,7 @@ suite('custom resources', () => {
     await api.make(CRDS, definition('drains', 'Drain', { versions }));
   });
 
-  test('a name that is taken is not given twice', async () => {
+  test('a name that another CRD uses is not accepted', async () => {
     await api.make(
       CRDS,
       definition('crops', 'CronTab', { names: { plural: 'crops', kind: 'CronTab', shortNames: ['cr'] } }),
@@ -403,7 +403,7 @@ suite('custom resources', () => {
     await restarted.stop();
   });
 
-  test('a definition goes together with its objects, when their finalizers let them', async () => {
+  test('deleting a CRD deletes its objects, and waits for their finalizers', async () => {
     const path = '/apis/stable.example.com/v1/namespaces/default/gadgets';
     const type = 'application/merge-patch+json';
     await api.ask(`PATCH ${path}/g`, { body: { metadata: { finalizers: ['example.com/x'] } }, type });
@@ -418,7 +418,7 @@ suite('custom resources', () => {
     assert.equal((await api.ask(`GET ${path}`)).code, 404);
   });
 
-  test('an object is served in each version, whichever it is stored in', async () => {
+  test('an object is served in every version, regardless of its storage version', async () => {
     const schema = (properties: object) => ({
       openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
     });

@@ -33,7 +33,7 @@ function markDefinition(crd: CustomResourceDefinition, deletionTimestamp: string
   return { ...crd, metadata: { ...crd.metadata, deletionTimestamp, finalizers }, status };
 }
 
-/** The formats of strings that have no effect. */
+/** The string formats in a CRD that Kubernetes does not recognize. */
 function unknownFormats(crd: CustomResourceDefinition | undefined): Set<string> {
   const found = new Set<string>();
   const visit = (schema: Schema): void => {

@@ -1,4 +1,4 @@
-/** Checks the type and the metadata of whole objects that lie inside a custom resource (`x-kubernetes-embedded-resource`). */
+/** Validates the type and metadata of objects embedded in a custom resource (`x-kubernetes-embedded-resource`). */
 import {
   dns1035LabelErrors,
   type FieldError,
@@ -38,7 +38,7 @@ export function* embeddedErrors(schema: Schema, value: unknown, path: string): G
   }
 }
 
-/** What upstream demands of every object, wherever it is stored. Values of a wrong type are reported alone. */
+/** The checks that upstream applies to every embedded object. If a value has the wrong type, no other errors are reported. */
 export function* objectErrors(value: Json, path: string): Generator<FieldError> {
   const typeFields = ['apiVersion', 'kind'] as const;
   for (const name of typeFields) {

@@ -52,7 +52,7 @@ const OTHER_FORMATS = new Set(
   ),
 );
 
-/** Dashes in the name do not count. */
+/** Dashes in the format's name are ignored. */
 export function isKnownFormat(format: string): boolean {
   const name = format.replaceAll('-', '');
   return Object.hasOwn(FORMATS, name) || OTHER_FORMATS.has(name);

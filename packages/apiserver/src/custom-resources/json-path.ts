@@ -98,5 +98,5 @@ function holds(item: unknown, parts: readonly string[], operator: string | undef
   }
 }
 
-/** A value that a path has found, as text. Paths that are compared or shown as text lead to strings, numbers or booleans. */
+/** Formats a matched value. Values that are compared or displayed are always strings, numbers or booleans. */
 export const textOf = (value: unknown): string => String(value);

@@ -9,7 +9,7 @@ function propertiesOf(schema: Schema): Record<string, Json> {
   return openapiSchema(schema, gvk, {})['properties'] as Record<string, Json>;
 }
 
-test('an int-or-string value says which two types it may have, once', () => {
+test('an int-or-string value lists its two types exactly once', () => {
   const both = [{ type: 'integer' }, { type: 'string' }];
   const extension = { 'x-kubernetes-int-or-string': true };
   const { plain, spelled, limited } = propertiesOf({
@@ -24,7 +24,7 @@ test('an int-or-string value says which two types it may have, once', () => {
   deepEqual(limited?.['allOf'], [{ anyOf: both }]);
 });
 
-test('an embedded object has the fields that every object has, wherever it is', () => {
+test('an embedded object has apiVersion, kind and metadata at any depth', () => {
   const embedded = {
     type: 'object',
     'x-kubernetes-embedded-resource': true,
@@ -36,7 +36,7 @@ test('an embedded object has the fields that every object has, wherever it is', 
   deepEqual(items.required, ['kind', 'apiVersion']);
 });
 
-test('the kind and its list name the fields by which they can be selected', () => {
+test('the kind and its list include their selectable fields', () => {
   const fields = selectableFieldsOf({
     name: 'v1',
     served: true,

@@ -1,4 +1,4 @@
-/** The schemas of a custom resource in OpenAPI documents: its own schema, completed with what every object has. */
+/** The OpenAPI schemas of a custom resource: its own schema, plus the fields that every object has. */
 import type { CustomResourceDefinitionVersion } from '@kubelab/api';
 import { objectDescriptions } from '@kubelab/api/server';
 import { isEmbedded, isIntOrString, itemsOf, type Json, type Schema, valuesOf } from './schema.ts';
@@ -13,14 +13,14 @@ export interface Kind {
   readonly kind: string;
 }
 
-/** The schema of the kind itself. Extensions keep the rules that only the server evaluates. */
+/** The schema of the kind itself. `x-kubernetes-*` extensions are kept, although only the server evaluates them. */
 export function openapiSchema(schema: Schema, gvk: Kind, fields: Json): Json {
   const completed = complete(schema);
   const properties = { ...(completed['properties'] as Json | undefined), ...objectFields() };
   return { ...completed, properties, 'x-kubernetes-group-version-kind': [gvk], ...fields };
 }
 
-/** The schema of a list of the kind with this name in OpenAPI documents. */
+/** The schema of the list kind. `id` is the OpenAPI name of the item's kind. */
 export function openapiList(id: string, gvk: Kind, plural: string, fields: Json): Json {
   const { apiVersion, kind, listMetadata } = objectDescriptions();
   const listKind = { ...gvk, kind: `${gvk.kind}List` };

@@ -125,7 +125,7 @@ interface Place {
   readonly old: unknown;
   readonly path: string;
   readonly isResource: boolean;
-  /** True if the value has not changed. An update is not refused for an error that existed before. */
+  /** True if the value has not changed. An update is not rejected for an error that existed before. */
   readonly isUnchanged: boolean;
 }
 
@@ -183,7 +183,7 @@ class Judge {
     variables: Readonly<Record<string, CelValue>>,
   ): void {
     const { rule, program, error, usesOldSelf } = compiledRule;
-    const told = (rule.message?.trim() || rule.rule).trim();
+    const label = (rule.message?.trim() || rule.rule).trim();
     const fail = (detail: string): void =>
       void this.errors.push(invalid(shownPath(place.path), schema.type ?? '', detail));
     if (program === undefined) return fail(`rule compile error: ${error ?? ''}`);
@@ -199,18 +199,20 @@ class Judge {
         return fail(
           isOver
             ? 'validation failed due to running out of cost budget, no further validation rules will be run'
-            : `'${err.message}': no further validation rules will be run due to call cost exceeds limit for rule: ${told}`,
+            : `'${err.message}': no further validation rules will be run due to call cost exceeds limit for rule: ${label}`,
         );
       }
       if (!(err instanceof EvaluationError)) throw err;
-      if (!err.message.startsWith('no such overload')) return fail(`${err.message} evaluating rule: ${told}`);
+      if (!err.message.startsWith('no such overload'))
+        return fail(`${err.message} evaluating rule: ${label}`);
       return fail(
-        `'${err.message}': call arguments did not match a supported operator, function or macro signature for rule: ${told}`,
+        `'${err.message}': call arguments did not match a supported operator, function or macro signature for rule: ${label}`,
       );
     }
     if (isGood === true) return;
     const detail =
-      this.#message(compiledRule, variables) ?? (rule.message ? rule.message.trim() : `failed rule: ${told}`);
+      this.#message(compiledRule, variables) ??
+      (rule.message ? rule.message.trim() : `failed rule: ${label}`);
     (!usesOldSelf && place.isUnchanged ? this.ratcheted : this.errors).push(
       errorFor(rule, schema, place, detail),
     );

@@ -1,13 +1,13 @@
 import { isEmbedded, itemsOf, propertyOf, type Schema, valuesOf } from './schema.ts';
 
-/** Where a nested schema is, and what follows from that. */
+/** The position of a nested schema, and the restrictions that apply there. */
 export interface SchemaPlace {
   readonly path: string;
   readonly level: 'root' | 'item' | 'field';
   readonly depth: number;
   /** Set inside `metadata`, `kind` and `apiVersion` of a resource: the reason why defaults are not allowed there. */
   readonly noDefaults?: string;
-  /** Set inside the type and the metadata of an embedded object: the way from that object. */
+  /** Set inside the type fields and metadata of an embedded object: the path from that object. */
   readonly metaPath?: readonly string[];
   /** Set if the items of a list cannot be matched with old ones, so that rules cannot use `oldSelf`. */
   readonly uncorrelated?: string;

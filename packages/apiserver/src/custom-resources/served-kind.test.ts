@@ -47,7 +47,7 @@ const errorsOf = (object: object): string[] =>
     fieldErrorMessage,
   );
 
-test('rules are evaluated beside other errors, unless a value may have the wrong form', () => {
+test('CEL rules run despite other errors, unless a value may have the wrong type', () => {
   const metadata = { name: 'a' };
   const unchecked =
     '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
@@ -69,13 +69,13 @@ test('rules are evaluated beside other errors, unless a value may have the wrong
   ]);
 });
 
-test('a deprecated version names the best one that is better', () => {
+test('a deprecation warning recommends the best newer version', () => {
   assert.deepEqual(
     resources.map(({ deprecation }) => deprecation),
     [undefined, undefined, 'example.com/v1beta1 Box is deprecated; use example.com/v1 Box', undefined],
   );
 });
 
-test('an update of a custom resource names the version that it replaces', () => {
+test('updating a custom resource requires a resourceVersion', () => {
   assert.deepEqual(resources.map(allowsUnconditionalUpdate), [false, false, false, false]);
 });

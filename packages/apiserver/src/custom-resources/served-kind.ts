@@ -62,7 +62,7 @@ function servedVersion(
   const names = crd.status?.acceptedNames ?? crd.spec.names;
   const apiVersion = groupVersion(group, version.name);
   const schema = schemaOf(version);
-  // The name contains the revision, because the schema may change, and after a reset a generation comes a second time.
+  // The name contains the revision, because the schema may change and generations can repeat after a reset.
   const schemaName = `${apiVersion}/${names.kind}@${crd.metadata.uid}:${revision}`;
   const kind = { group, version: version.name, kind: names.kind };
   const fields = selectableFieldsOf(version);
@@ -110,7 +110,7 @@ function servedVersion(
   };
 }
 
-/** Names the best version to use instead, if there is a better one. */
+/** The deprecation warning recommends a newer served version, if there is one. */
 function deprecationOf({ spec: { group, names, versions } }: CustomResourceDefinition, name: string): string {
   const [better] = versions
     .filter((one) => one.served && one.deprecated !== true && compareVersions(one.name, name) < 0)
@@ -124,7 +124,7 @@ export function schemaOf(version: CustomResourceDefinitionVersion): Schema {
   return version.schema?.openAPIV3Schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 }
 
-/** Errors after which a value may not have the form that rules expect. */
+/** Errors that mean a value may not have the type that CEL rules expect. */
 const BLOCKING: ReadonlySet<FieldError['type']> = new Set([
   'FieldValueNotSupported',
   'FieldValueRequired',
@@ -152,7 +152,7 @@ function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): Kind
     if (found.length === 0) found.push(...embeddedErrors(schema, rest, ''));
     found.push(...duplicatesIn(schema, rest, ''));
     if (!hasRules) return found;
-    // Rules can only be evaluated if all values have the right form.
+    // CEL rules can only be evaluated if all values match the schema's types.
     return [
       ...found,
       ...(found.some(({ type }) => BLOCKING.has(type))
@@ -166,7 +166,7 @@ function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): Kind
     allowsUnconditionalUpdate: false,
     acceptsAnyFinalizer: true,
     applyDefaults: (object) => applySchemaDefaults(schema, object),
-    // The status counts too, unless it has a subresource: then an update of the object cannot change it.
+    // Status changes also increment the generation, unless there is a status subresource, in which case an update cannot change the status.
     desiredState: (object) => ({ ...object, metadata: null }),
     prepareForCreate: (object: WithStatus) => {
       if (hasStatus) delete object.status;
@@ -265,7 +265,7 @@ const SCALAR: Field = {
   patchStrategies: [],
 };
 
-/** A value without a schema: the fields of its objects have owners of their own, and its lists are owned as a whole. */
+/** A value without a schema. Fields of its objects are owned individually, and its lists are atomic. */
 const ANY: Field = {
   ...SCALAR,
   type: 'map',

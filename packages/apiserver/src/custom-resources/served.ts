@@ -8,15 +8,15 @@ export class Served {
   readonly #catchUp: () => Promise<unknown>;
   readonly #custom = new Map<string, ServedKind>();
   readonly #byPlural = new Map<string, ServedResource>();
-  /** Undefined after a change, until somebody asks. */
+  /** A cache that is cleared by each change and rebuilt on demand. */
   #all: readonly ServedResource[] | undefined;
   #version = 0;
 
-  /** `catchUp` resolves when the cache has everything that the store had at the time of the call. */
+  /** `catchUp` resolves when the cache has everything that etcd had at the time of the call. */
   constructor(builtIn: readonly ServedResource[], catchUp: () => Promise<unknown>) {
     this.#builtIn = builtIn;
     this.#catchUp = catchUp;
-    // The first of two resources with the same path is served.
+    // If two resources have the same path, the first one is served.
     for (const resource of builtIn.toReversed()) this.#byPlural.set(pathOf(resource), resource);
   }
 
@@ -43,7 +43,7 @@ export class Served {
     return this.find(group, version, plural);
   }
 
-  /** Sets what a definition serves; undefined for nothing. */
+  /** Sets the resources that a CRD serves. Undefined removes them. */
   set(definition: string, kind: ServedKind | undefined): void {
     const old = this.#custom.get(definition);
     if (old === undefined && kind === undefined) return;

@@ -50,7 +50,7 @@ const webhook = (clientConfig: object, conversionReviewVersions = ['v1']): Chang
 });
 const AT = 'spec.conversion.webhookClientConfig';
 
-test('a definition is refused with the field and the text that upstream gives', () => {
+test("an invalid CRD is rejected with upstream's field path and message", () => {
   const cases: readonly [Changes, ...string[]][] = [
     [{}],
     [{ scope: '' }, 'spec.scope: Required value'],
@@ -109,7 +109,7 @@ test('a definition is refused with the field and the text that upstream gives', 
   for (const [changes, ...wanted] of cases) assert.deepEqual(errorsOf(changes), wanted);
 });
 
-test('a schema is refused with the field and the text that upstream gives', () => {
+test("an invalid schema is rejected with upstream's field path and message", () => {
   const at = 'spec.validation.openAPIV3Schema.properties[a]';
   const errorsOfSchema = (a: object): string[] => {
     const schema = { openAPIV3Schema: { type: 'object', properties: { a } } };
@@ -163,7 +163,7 @@ test('a schema is refused with the field and the text that upstream gives', () =
   assert.deepEqual(errorsOfSchema({ ...word, 'x-kubernetes-validations': rules }), []);
 });
 
-test('only a change can be refused: what was accepted once stays', () => {
+test('a CRD update is not rejected for errors in unchanged fields', () => {
   const eleven = Array.from({ length: 11 }, (_, i) => `f${i}`);
   const schema = {
     openAPIV3Schema: {
@@ -191,7 +191,7 @@ test('only a change can be refused: what was accepted once stays', () => {
   ]);
 });
 
-test('conditions tell of an authority that cannot be read, and of the approval of a community group', () => {
+test('conditions report an invalid CA bundle and the approval status of a Kubernetes-owned group', () => {
   const conditionOf = (changes: Changes, type: string): object => {
     const { conditions = [] } = planStatus(definition(changes), [], '2026-01-01T00:00:00Z');
     const { status, reason } = conditions.find((condition) => condition.type === type) ?? {};

@@ -89,7 +89,7 @@ type PartCheck = (
   old: CustomResourceDefinition | undefined,
 ) => Iterable<FieldError>;
 
-/** The parts of a version. If all versions have the same, errors name the field that they share in upstream's internal form. */
+/** The per-version fields. If a field is the same in all versions, errors use its top-level path in upstream's internal type. */
 const PARTS: readonly { field: keyof Version; shared?: string; check: PartCheck }[] = [
   { field: 'schema', shared: 'validation', check: schemaErrors },
   { field: 'subresources', check: scaleErrors },
@@ -116,7 +116,7 @@ function* warningErrors({ deprecated, deprecationWarning: text }: Version): Gene
   }
 }
 
-/** Upstream's names for the fields that a root schema may have beside a status, because the status is validated by itself too. */
+/** The keywords, in upstream's spelling, that a root schema may use if the status subresource is enabled. */
 const AT_ROOT = [
   'Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems',
   'UniqueItems MultipleOf Required Items Properties ExternalDocs Example XPreserveUnknownFields XValidations',
@@ -135,7 +135,7 @@ function* schemaErrors(version: Version, path: string, old: CustomResourceDefini
   if (version.subresources?.status !== undefined) yield* statusRootErrors(schema, at);
   const found = validateSchema(schema, at);
   if (found.length === 0) return;
-  // What was wrong with the schema before may stay wrong, so that the rest of it can be changed.
+  // Errors that the old schema already had are tolerated, so that the rest of it can be changed.
   const known = before?.schema?.openAPIV3Schema;
   const had = new Set(known === undefined ? [] : validateSchema(known, at).map(({ detail }) => detail));
   yield* found.filter(({ detail }) => !had.has(detail));
@@ -180,7 +180,7 @@ function* columnErrors({ name, type, format, jsonPath }: CustomResourceColumnDef
   if (format && !COLUMN_FORMATS.includes(format))
     yield invalid(`${at}.format`, format, `must be one of ${COLUMN_FORMATS.join(',')}`);
   if (!jsonPath) yield required(`${at}.JSONPath`);
-  // Upstream looks no further here: a column whose path means nothing stays empty.
+  // Upstream does not validate the path any further. A column with an invalid path is just empty.
   else if (!jsonPath.startsWith('.'))
     yield invalid(`${at}.JSONPath`, jsonPath, 'must be a simple json path starting with .');
 }
@@ -263,10 +263,10 @@ function* conversionErrors(
   else {
     yield* clientConfigErrors(config, configField);
     const had = old?.spec.conversion?.webhook?.clientConfig?.caBundle;
-    // Before it is established, a definition with an unusable bundle is accepted and says so in its conditions.
-    const mayBeWrong =
+    // A CRD that is not yet established may have an invalid CA bundle. Its conditions report the problem.
+    const allowsInvalidBundle =
       old === undefined || !isEstablished(old) || (had !== undefined && caBundleProblem(had) !== undefined);
-    const problem = config.caBundle && !mayBeWrong ? caBundleProblem(config.caBundle) : undefined;
+    const problem = config.caBundle && !allowsInvalidBundle ? caBundleProblem(config.caBundle) : undefined;
     if (problem !== undefined) yield invalid(`${configField}.caBundle`, config.caBundle, problem);
   }
   if (versions.length === 0) return yield required(versionsField);

@@ -24,7 +24,7 @@ import { embeddedErrors, objectErrors } from './embedded.ts';
 import { shape } from './shape.ts';
 import { validateValue } from './validate.ts';
 
-/** Schemas with deeper nesting are refused, because they are processed recursively. */
+/** Schemas with deeper nesting are rejected, because they are processed recursively. */
 const DEPTH_MAX = 100;
 
 const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
@@ -43,7 +43,7 @@ const MAP_TYPE = 'x-kubernetes-map-type';
 const LIST_TYPES = ['atomic', 'set', 'map'];
 const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 
-/** Whether the schema is structural: it says of each field what it is, so that unknown fields can be found and defaults set. */
+/** Checks that the schema is structural: every field has a type, so that unknown fields can be pruned and defaults applied. */
 export function validateStructure(schema: Schema, path: string): FieldError[] {
   return [...structureErrors(schema, rootPlace(path))];
 }
@@ -132,13 +132,13 @@ function below(at: string, errors: readonly FieldError[]): FieldError[] {
   return errors.map((error) => ({ ...error, field: error.field === '<nil>' ? at : `${at}.${error.field}` }));
 }
 
-/** An object that has this value at a place of its type or metadata. */
+/** Builds an object that has `value` at `metaPath`, a path in its type fields or metadata. */
 function surrounding(metaPath: readonly string[], value: unknown): Json {
   const inner = metaPath.reduceRight<unknown>((part, name) => ({ [name]: part }), value) as Json;
   return { apiVersion: 'validation/v1', kind: 'Validation', ...inner };
 }
 
-/** What a schema may say of the type and the metadata of an object. */
+/** Checks the restrictions on schemas for an object's apiVersion, kind and metadata. */
 function* resourceErrors(schema: Schema, { path, level, metaPath }: SchemaPlace): Errors {
   if (metaPath !== undefined && isEmbedded(schema))
     yield forbidden(`${path}.${EMBEDDED}`, 'must not be used inside of resource meta');

@@ -6,15 +6,15 @@ import { CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { Change, type EventSource, type OutEvent, type WatchEnd } from '../cache/watcher.ts';
 import type { Outcome } from '../core/messages.ts';
 
-/** The entries that needed no webhook are converted only once for each schema. */
+/** Conversions that needed no webhook are cached for each schema. */
 const views = new WeakMap<CacheEntry, Map<string, CacheEntry>>();
-/** What webhooks are asked at the moment. Readers that want the same object meanwhile share the answer. */
-const underWay = new WeakMap<CacheEntry, Map<string, PartOfBatch>>();
+/** Webhook conversions in progress. Concurrent readers of the same object share the result. */
+const inFlight = new WeakMap<CacheEntry, Map<string, PartOfBatch>>();
 interface PartOfBatch {
   readonly batch: Promise<readonly CacheEntry[]>;
   readonly index: number;
 }
-/** Limits of one request to a webhook, whose answer may have 3 MiB. */
+/** The limits for one request to a webhook, whose response may be up to 3 MiB. */
 const BATCH_OBJECTS_MAX = 500;
 const BATCH_BYTES_MAX = 1024 * 1024;
 /** Stored objects begin with kind and apiVersion, within this distance. */
@@ -29,7 +29,7 @@ function hasVersion(entry: CacheEntry, apiVersion: string): boolean {
   return entry.bytes.toString('latin1', 0, TYPE_WITHIN_BYTES).includes(`"apiVersion":"${apiVersion}"`);
 }
 
-/** Whether the stored object has another version than the one that is written today. */
+/** Whether the object is stored in a version other than the current storage version. */
 export function isStoredInOldVersion({ conversion }: ServedResource, stored: CacheEntry): boolean {
   const today = conversion?.storedApiVersion;
   return today !== undefined && !hasVersion(stored, today);
@@ -60,15 +60,15 @@ async function askWebhook(
   entries: readonly CacheEntry[],
 ): Promise<ReadonlyMap<CacheEntry, CacheEntry>> {
   const { schema } = resource;
-  for (const part of batchesOf(entries.filter((entry) => underWay.get(entry)?.has(schema) !== true))) {
+  for (const part of batchesOf(entries.filter((entry) => inFlight.get(entry)?.has(schema) !== true))) {
     const batch = convertAll(resource, part).finally(() => {
-      for (const entry of part) underWay.get(entry)?.delete(schema);
+      for (const entry of part) inFlight.get(entry)?.delete(schema);
     });
     // Each reader below awaits the batch and gets its error.
     batch.catch(() => undefined);
-    for (const [index, entry] of part.entries()) remember(underWay, entry, schema, { batch, index });
+    for (const [index, entry] of part.entries()) remember(inFlight, entry, schema, { batch, index });
   }
-  const parts = entries.map((entry) => ({ entry, part: underWay.get(entry)?.get(schema) }));
+  const parts = entries.map((entry) => ({ entry, part: inFlight.get(entry)?.get(schema) }));
   const answers = new Map<CacheEntry, CacheEntry>();
   for (const { entry, part } of parts) {
     const view = part && (await part.batch)[part.index];
@@ -100,7 +100,7 @@ async function convertAll(
   const objects = await conversion.fromStored(entries.map((entry) => entry.copy()));
   return entries.map((entry, i) => {
     const object = objects[i];
-    if (object === undefined) throw errors.internalError('a conversion gave fewer objects than it was given');
+    if (object === undefined) throw errors.internalError('a conversion returned too few objects');
     return CacheEntry.fromStored(entry.key, entry.revision, encodeForStore(object, entry), 'MODIFIED');
   });
 }
@@ -124,7 +124,7 @@ export async function toStored({ conversion }: ServedResource, object: KubeObjec
   if (conversion === undefined) return object;
   const isReset = object.metadata.managedFields?.length === 0;
   const stored = await conversion.toStored(object);
-  // A conversion drops empty lists, but without this one the object would keep its old managed fields.
+  // Conversion drops empty lists, but an empty `managedFields` must be kept, because it clears the managed fields.
   return isReset ? { ...stored, metadata: { ...stored.metadata, managedFields: [] } } : stored;
 }
 
@@ -193,7 +193,7 @@ class ConvertedWatch implements EventSource {
 
   async #converted(events: readonly OutEvent[]): Promise<OutEvent[]> {
     const matches = this.#matches;
-    // Only a selection needs the previous state, to tell whether an object has entered or left it.
+    // The previous state is only needed with a selector, to tell whether an object has started or stopped matching.
     const entries = events.flatMap((event) => {
       if (!('entry' in event)) return [];
       return matches === undefined || event.previous === undefined

@@ -23,10 +23,7 @@ export function inOrder(schemas: readonly FlowSchema[]): FlowSchema[] {
   );
 }
 
-/**
- * What distinguishes the flow of a request from others of its schema. Requests wait behind others of the same flow, not behind those of
- * other flows.
- */
+/** The request's flow distinguisher. A request queues behind others of the same flow, but not behind other flows. */
 export function flowOf({ spec }: FlowSchema, user: User, info: RequestInfo): string {
   const by = spec?.distinguisherMethod?.type;
   return by === 'ByUser' ? user.name : by === 'ByNamespace' ? info.namespace : '';

@@ -83,7 +83,7 @@ const controllerManager = users('system:kube-controller-manager');
 const scheduler = users('system:kube-scheduler');
 const candidates = [...controllerManager, ...scheduler, ...systemAccounts];
 
-/** Without a rule, the schema is for everything that its subjects ask. */
+/** A schema without a rule matches all requests of its subjects. */
 type Row = [
   name: string,
   level: string,

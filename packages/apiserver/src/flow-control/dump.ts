@@ -1,4 +1,4 @@
-/** `/debug/api_priority_and_fairness/…`: what requests wait for, as tables for people. The columns are upstream's. */
+/** `/debug/api_priority_and_fairness/…`: human-readable tables of queues and waiting requests, with upstream's columns. */
 import type { Level, RequestRecord } from './level.ts';
 
 const LEVEL_COLUMNS =
@@ -48,7 +48,7 @@ export function dumpQueues(levels: readonly Level[]): string {
   return table(QUEUE_COLUMNS, rows);
 }
 
-/** Requests that run have no place in a queue any more. */
+/** Running requests are no longer in a queue. */
 export function dumpRequests(levels: readonly Level[], hasDetails: boolean): string {
   const rows = levels.flatMap((level) => {
     const rowOf = (request: RequestRecord, place: number): Row => [

@@ -11,7 +11,7 @@ import { FlowController, type Seat } from './flow-controller.ts';
 const info = (method: string, path: string) => requestInfo(method, path, new URLSearchParams());
 const person = (name: string): User => ({ name, groups: ['system:authenticated'] });
 
-test('A4 a client that floods waits behind itself and is told 429; others, leases and probes go on', async (t) => {
+test('A4 a flooding client queues behind its own requests and gets 429, while others, leases and probes proceed', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const clock = new FakeClock();
@@ -36,7 +36,7 @@ test('A4 a client that floods waits behind itself and is told 429; others, lease
   await clock.advance(0);
   assert.equal(order, 'ann', 'one of the next free seats is not the flooder’s');
 
-  // A request that waits for too long is refused with the reason.
+  // A request that waits for too long is rejected with the reason.
   await clock.advance(15_000);
   const outcomes = await Promise.all(flood);
   assert.ok(outcomes.filter((one) => one instanceof Error).length > 1900);
@@ -46,7 +46,7 @@ test('A4 a client that floods waits behind itself and is told 429; others, lease
   );
 });
 
-test('people can see what each level is busy with', async (t) => {
+test('the debug endpoints show the requests of each priority level', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const clock = new FakeClock();
@@ -80,7 +80,7 @@ test('people can see what each level is busy with', async (t) => {
   assert.match(shown.text, /^exempt, /m);
 });
 
-test('a list takes as many seats as it reads, and leaves them all', async (t) => {
+test('a list takes seats in proportion to its size, and releases them all', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const listBytes = () => 350_000;
@@ -96,7 +96,7 @@ test('a list takes as many seats as it reads, and leaves them all', async (t) =>
   assert.equal(inUse(), 0);
 });
 
-test('schemas of the user’s own decide, and answers name who decided', async (t) => {
+test('custom flow schemas apply, and response headers identify the schema and priority level', async (t) => {
   const api = await Harness.start({
     flags: { 'max-requests-inflight': 30, 'max-mutating-requests-inflight': 10 },
   });
@@ -131,7 +131,7 @@ test('schemas of the user’s own decide, and answers name who decided', async (
   assert.notEqual(other.headers['x-kubernetes-pf-flowschema-uid'], schema.metadata.uid);
 });
 
-test('a level borrows no more seats than its limit allows, and none that the exempt level keeps', async (t) => {
+test("a level respects its borrowing limit, and cannot borrow the exempt level's reserved seats", async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   /** Changes a level, then counts the concurrent requests that `global-default` runs. */

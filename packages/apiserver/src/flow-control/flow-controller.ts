@@ -32,7 +32,7 @@ interface Entering {
 }
 
 const READING = new Set(['get', 'list', 'head', 'options']);
-/** As in upstream: a list takes a seat for each 100 kB that it reads, and at most ten, because long answers are streamed. */
+/** As in upstream: a list takes a seat for each 100 kB that it reads, and at most ten, because large responses are streamed. */
 const BYTES_PER_SEAT = 100_000;
 const LIST_SEATS_MAX = 10;
 const WAIT_MAX_MS = 15_000;
@@ -72,7 +72,7 @@ export class FlowController {
     const schema = schemaFor(this.#schemas, user, info);
     const level =
       this.#levels.get(schema?.spec?.priorityLevelConfiguration.name ?? '') ?? this.#levels.get('catch-all');
-    // Without any levels, the only requests are those of the server's own start.
+    // Priority levels are only missing while the server is starting up.
     if (level === undefined || schema === undefined) return this.#seat(info);
     const record: RequestRecord = {
       schema: schema.metadata.name,
@@ -106,7 +106,7 @@ export class FlowController {
     return Object.fromEntries(this.#rejected);
   }
 
-  /** Number of seats that the request takes. A level's share of them never keeps a single request out. */
+  /** The number of seats that the request takes. It is capped, so that a single request always fits into its level. */
   #widthOf(level: Level, info: RequestInfo): number {
     if (info.verb !== 'list' || info.name !== '') return 1;
     const seats = Math.ceil((this.#options.listBytes?.(info) ?? 0) / BYTES_PER_SEAT);
@@ -163,7 +163,7 @@ export class FlowController {
     });
   }
 
-  /** A level can always use its own seats, and those of others while they lend them. */
+  /** A level can always use its own seats, and can borrow those that other levels are lending. */
   #hasRoom(level: Level, width: number): boolean {
     if (level.inUse + width <= level.nominal) return true;
     if (level.inUse + width > level.seatsMax) return false;
@@ -183,7 +183,7 @@ export class FlowController {
     }
   }
 
-  /** Updates the levels from the present objects. Requests in progress are kept. */
+  /** Updates the levels from the current objects. Requests in progress are kept. */
   #refresh(): void {
     const { lookup, requestsMax } = this.#options;
     const version = `${lookup.cache(FlowSchema).version}/${lookup.cache(PriorityLevelConfiguration).version}`;
@@ -199,7 +199,7 @@ export class FlowController {
       if (!isSame) this.#sources.set(next, JSON.stringify(configuration.spec));
       levels.set(next.name, next);
     }
-    // Requests that wait at a removed or changed level must not wait for ever.
+    // Requests that are queued at a removed or changed level must not wait forever.
     for (const [name, level] of this.#levels) {
       if (levels.get(name) === level) continue;
       for (let start = level.next(); start !== undefined; start = level.next()) start();

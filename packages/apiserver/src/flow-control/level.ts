@@ -1,10 +1,10 @@
 import { fnv1a32, type PriorityLevelConfiguration } from '@kubelab/api';
 import type { RequestInfo } from '../core/request-info.ts';
 
-/** A request that waits or runs, for those who ask what the level is busy with. */
+/** A waiting or running request, recorded for the debug endpoints. */
 export interface RequestRecord {
   readonly schema: string;
-  /** What distinguishes its flow from others of the schema. */
+  /** The flow distinguisher. */
   readonly flow: string;
   readonly user: string;
   readonly info: RequestInfo;
@@ -27,7 +27,7 @@ interface Waiting {
 interface Queue {
   readonly index: number;
   readonly waiting: Waiting[];
-  /** Number of seats given so far. The queue with the fewest is next. */
+  /** The number of seats dispatched from this queue so far. The queue with the fewest goes next. */
   served: number;
 }
 
@@ -48,7 +48,7 @@ export class Level {
   readonly isExempt: boolean;
   readonly #queues: Queue[];
   readonly executing = new Set<RequestRecord>();
-  /** Numbers of requests since the level exists. */
+  /** Request counts since the level was created. */
   readonly totals = { dispatched: 0, rejected: 0, timedOut: 0 };
   readonly #handSize: number;
   readonly #lengthMax: number;
@@ -149,7 +149,7 @@ export class Level {
     return chosen;
   }
 
-  /** The queues of a flow. They are always the same for a flow, and rarely all the same for two flows. */
+  /** A flow's queues, chosen by shuffle sharding: a flow always gets the same queues, and two flows rarely share all of theirs. */
   #hand(flow: string): Queue[] {
     const hand = new Set<Queue>();
     const bytes = Buffer.from(flow);

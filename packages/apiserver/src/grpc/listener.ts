@@ -61,7 +61,7 @@ export class GrpcListener {
         errors.badRequest(`unknown verb ${JSON.stringify(String(request.verb).slice(0, 40))}`),
       );
     const query = new URLSearchParams(request.query);
-    // A spread would lose the fields that were not sent, which a message inherits.
+    // Do not spread the message: fields that were not sent are inherited from its prototype and would be lost.
     const { path, contentType, body, trace } = request;
     const apiRequest = this.#request(call, {
       method,
@@ -126,7 +126,7 @@ async function answerOf(response: ApiResponse): Promise<CallResponse> {
       return { code, body: wholeBody(response.body), warnings };
     case 'watch':
       response.watcher.close('stopped');
-      return refusalOf(errors.badRequest('a watch is opened on the Watch stream'));
+      return refusalOf(errors.badRequest('watches must be opened on the Watch stream'));
     case 'stream': {
       const chunks: Uint8Array[] = [];
       let length = 0;

@@ -6,7 +6,7 @@ import { BEARER_PROTOCOL } from '../authn/bearer.ts';
 import type { ApiResponse } from '../core/messages.ts';
 import { wholeBody } from '../core/large-body.ts';
 
-/** A request for a WebSocket that is not answered yet. */
+/** A WebSocket request that has not been accepted or rejected yet. */
 export interface Upgraded {
   readonly raw: IncomingMessage;
   readonly socket: Duplex;
@@ -27,7 +27,7 @@ export async function acceptWebSocket({ raw, socket, head }: Upgraded): Promise<
   return new Promise((resolve) => server.handleUpgrade(raw, socket, head, resolve));
 }
 
-/** The error in a response that should have been a stream. */
+/** Extracts the error from a response that should have been a stream. */
 export function refusedBy(response: ApiResponse): ApiError {
   const status =
     response.kind === 'body' ? (JSON.parse(Buffer.from(wholeBody(response.body)).toString()) as Status) : {};

@@ -6,7 +6,7 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { Harness } from '../testing/harness.ts';
 import { RestListener } from './listener.ts';
 
-test('connections are kept for a minute and a half between requests, as Kubernetes keeps them', async (t) => {
+test('idle connections are kept open for 90 seconds, as in Kubernetes', async (t) => {
   const ca = await createAuthority('ca', Date.now());
   const wanted = { commonName: 'server', usages: ['server' as const], ipAddresses: ['127.0.0.1'] };
   const tls = { ...(await issueCertificate(ca, wanted, Date.now())), clientCa: ca.cert };

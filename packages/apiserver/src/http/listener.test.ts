@@ -49,7 +49,7 @@ after(async () => {
   await api.stop();
 });
 
-test('a watch over WebSocket gives one message an event; what is refused is refused as ever', async () => {
+test('a WebSocket watch sends one message per event, and invalid requests get the usual error', async () => {
   const tls = { ca: ca.cert, cert: admin.cert, key: admin.key };
   const open = (path: string) =>
     new WebSocket(`wss://127.0.0.1:${port}${path}`, ['base64.binary.k8s.io'], tls);
@@ -74,7 +74,7 @@ test('a watch over WebSocket gives one message an event; what is refused is refu
   await eventually('the watch ends', () => api.server.objects.cache.watcherCount === 0);
 });
 
-test('many large lists come over one connection at the same time', async () => {
+test('one connection can carry many large lists concurrently', async () => {
   for (let i = 0; i < 16; i++)
     await api.make(CM, { metadata: { name: `big-${i}` }, data: { a: 'x'.repeat(900_000) } });
   const session = connect(`https://127.0.0.1:${port}`, { ca: ca.cert, cert: admin.cert, key: admin.key });
@@ -91,7 +91,7 @@ test('many large lists come over one connection at the same time', async () => {
   session.close();
 });
 
-test('the line and headers of a request may have 1 MiB, and more is refused with 431', async () => {
+test('the request line and headers may total 1 MiB, and larger ones get 431', async () => {
   const codeFor = (length: number) =>
     new Promise<number | string | undefined>((resolve) => {
       const options = { ca: ca.cert, cert: admin.cert, key: admin.key, agent: false };
@@ -103,7 +103,7 @@ test('the line and headers of a request may have 1 MiB, and more is refused with
   assert.deepEqual([await codeFor(1_000_000), await codeFor(1024 * 1024)], [200, 431]);
 });
 
-test('a request by HTTP/2 may have hundreds of headers and more than 64 KiB of them', async (t) => {
+test('an HTTP/2 request may have hundreds of headers that total more than 64 KiB', async (t) => {
   const session = connect(`https://127.0.0.1:${port}`, {
     ca: ca.cert,
     cert: admin.cert,
@@ -126,7 +126,7 @@ test('a request by HTTP/2 may have hundreds of headers and more than 64 KiB of t
   assert.equal(code, 200);
 });
 
-test('answers by HTTP/2 that have no body end with their headers', async (t) => {
+test('HTTP/2 responses without a body end with their headers', async (t) => {
   const session = connect(`https://127.0.0.1:${port}`, { ca: ca.cert, cert: admin.cert, key: admin.key });
   t.after(() => session.close());
   const ask = async (headers: OutgoingHttpHeaders) => {

@@ -27,7 +27,7 @@ export interface RestListenerOptions {
     readonly cert: string | Buffer;
     readonly key: string | Buffer;
     readonly clientCa: string | Buffer;
-    /** The CA of proxies that may name the user of a request. */
+    /** The CA of front proxies, which may specify a request's user. */
     readonly frontProxyCa?: string | Buffer | undefined;
   };
   readonly upgrade: (
@@ -42,7 +42,7 @@ export interface RestListenerOptions {
 
 type AnyRequest = IncomingMessage | Http2ServerRequest;
 
-/** Every request ends with this reason, and a new error would record a stack each time. */
+/** Shared by all requests, because creating a new error each time would capture a stack trace. */
 const GONE = new Error('the client is gone');
 
 const REQUEST_TIMEOUT_MS = 60_000;
@@ -53,10 +53,10 @@ const CONCURRENT_STREAMS_MAX = 250;
  */
 const SESSION_MEMORY_MAX_MB = 256;
 const DRAIN_MS = 2_000;
-/** A user who is impersonated has a header for each group. */
+/** Impersonation uses one header for each of the user's groups. */
 const HEADERS_MAX = 10_000;
 
-/** A body that the server reads has its own time limit, and one that it passes to a pod may take any time. */
+/** There is no overall request timeout: bodies that the server reads have their own limit, and those proxied to a pod have none. */
 const HTTP1_LIMITS = {
   ...IDLE_CONNECTION,
   maxHeaderSize: HEADER_BYTES_MAX,
@@ -99,7 +99,7 @@ export class RestListener {
       minVersion: 'TLSv1.2',
       secureOptions: constants.SSL_OP_NO_TICKET,
     });
-    // With HTTP/1.1, Node would silently drop the headers after the first thousand. Their size is limit enough.
+    // By default, Node silently drops HTTP/1.1 headers after the first thousand. The limit on their total size is enough.
     Object.assign(this.#server, { maxHeadersCount: 0 });
     this.#server.on('request', (request, response) => {
       // `AnyResponse` says why this cast is safe.
@@ -157,7 +157,7 @@ export class RestListener {
       // The rest of the body is discarded, because the connection could otherwise not be reused.
       if (!raw.complete) raw.resume();
     } catch (error) {
-      if (!gone.signal.aborted) log.warn('answer broke off', { err: error, path: request.path });
+      if (!gone.signal.aborted) log.warn('the response was interrupted', { err: error, path: request.path });
       response.destroy();
     }
   }
@@ -230,7 +230,7 @@ function withTimeout(body: Promise<Uint8Array>, clock: Clock): Promise<Uint8Arra
   });
 }
 
-/** Writes the response to a refused upgrade directly to the socket, because there is no response object any more. */
+/** Writes the response to a rejected upgrade directly to the socket, because there is no response object any more. */
 export function refuseUpgrade(socket: Duplex, error: ApiError): void {
   const { code, headers, body } = errorBody(error);
   const lines = Object.entries({

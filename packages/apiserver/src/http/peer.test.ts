@@ -14,7 +14,7 @@ const shown = (subject: object) => {
   }).certificate;
 };
 
-test('a certificate says who the user is, and which certificate it was', () => {
+test("a client certificate gives the user and the certificate's fingerprint", () => {
   const certificate = shown({ CN: 'jane', O: ['a', 'b'], '1.3.6.1.4.1.57683.2': '7' });
   assert.ok(typeof certificate === 'object');
   assert.deepEqual(userOfCertificate(certificate, 0), {
@@ -25,7 +25,7 @@ test('a certificate says who the user is, and which certificate it was', () => {
   });
 });
 
-test('a subject with several names or uids is nobody', () => {
+test('a subject with several common names or uids is not authenticated', () => {
   assert.equal(shown({ CN: ['a', 'b'] }), 'invalid');
   assert.equal(shown({ CN: 'a', '1.3.6.1.4.1.57683.2': ['1', '2'] }), 'invalid');
 });

@@ -17,7 +17,7 @@ export function peerOfSocket(
   const shown = new X509Certificate(certificate.raw);
   const isFrom = (authority: X509Certificate) =>
     shown.checkIssued(authority) && shown.verify(authority.publicKey);
-  // A certificate of the front proxy CA does not identify a user. Its owner may only name one.
+  // A certificate from the front proxy CA does not identify a user. It only allows its holder to specify one in headers.
   return {
     address,
     certificate: authorities.clients.some(isFrom) ? subject : 'invalid',
@@ -40,7 +40,7 @@ function certificatesIn(pem: string | Buffer): X509Certificate[] {
   return blocks.map((block) => new X509Certificate(block));
 }
 
-/** The attribute of a subject that Kubernetes takes as the user's uid. */
+/** The subject attribute that Kubernetes uses as the user's uid. */
 const UID = '1.3.6.1.4.1.57683.2';
 
 interface NodeCertificate {

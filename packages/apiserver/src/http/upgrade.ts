@@ -13,7 +13,7 @@ import { isWatch, watchOverWebSocket } from './websocket-watch.ts';
 const UPGRADED = new Set(['exec', 'attach', 'portforward']);
 
 /**
- * Handles upgrades: they pass the same stages as every request, and are then connected with the kubelet. Refusals are thrown as ApiError.
+ * Handles connection upgrades. They go through the same stages as other requests, and are then connected to the kubelet. Throws ApiError.
  */
 export function upgradeHandler(server: ApiServer) {
   return async (request: ApiRequest, raw: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> => {
@@ -41,7 +41,7 @@ async function connect(
   server: ApiServer,
 ): Promise<void> {
   if (call.info.subresource === 'proxy') {
-    // A kubelet serves exec for such a GET request.
+    // The kubelet serves exec over such a GET request, so it also needs the `create` permission.
     if (call.info.resource === 'nodes') await call.mayAlso('create');
     const { lookup, kubelets, objects } = server;
     const backend = await backendOf(call, { lookup, kubelets, random: objects.random });
@@ -49,8 +49,9 @@ async function connect(
     return;
   }
   const isPod = call.resource.group === '' && call.resource.resource === 'pods';
-  if (!isPod || !UPGRADED.has(call.info.subresource)) throw errors.badRequest('this cannot be upgraded');
-  // A WebSocket begins with a GET request, which must not allow users to write who may only read.
+  if (!isPod || !UPGRADED.has(call.info.subresource))
+    throw errors.badRequest('this request does not support a connection upgrade');
+  // A WebSocket starts with a GET request, so also require `create`. Otherwise read-only users could write.
   if (call.info.verb !== 'create') await call.mayAlso('create');
   await connectToKubelet(call, connection, server);
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { warningHeaders } from './write-response.ts';
 
-test('warnings arrive in all languages; those that are too long together are shortened, so that clients can still read the headers', () => {
+test('warnings can contain non-ASCII text, and are truncated if their total is too long', () => {
   assert.deepEqual(warningHeaders(['say "hi"', '', 'a\nb']), ['299 - "say \\"hi\\""', '299 - "a b"']);
   const foreign = Buffer.from(warningHeaders(['größer 漢字'])[0] ?? '', 'latin1').toString();
   assert.equal(foreign, '299 - "größer 漢字"');

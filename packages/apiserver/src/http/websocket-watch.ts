@@ -5,7 +5,7 @@ import type { Pipeline } from '../pipeline.ts';
 import { pumpWatch } from '../respond/pump-watch.ts';
 import { acceptWebSocket, refusedBy, type Upgraded } from './accept-websocket.ts';
 
-/** If more than this waits for a slow reader, no more events are read. The limit of the watch then ends it. */
+/** If more than this is buffered for a slow client, no more events are read. The watch's own buffer limit then ends it. */
 const WAITING_BYTES_MAX = 1024 * 1024;
 const LOOK_AGAIN_MS = 20;
 

@@ -131,7 +131,7 @@ function drained(to: AnyResponse, signal: AbortSignal): Promise<void> {
 const WARNINGS_LENGTH_MAX = 4 * 1024;
 const SHORTENED_LENGTH_MAX = 256;
 
-/** Clients refuse responses whose headers are too long. If the texts are, upstream shortens each, and leaves out the last ones. */
+/** Clients reject responses with oversized headers. If the warnings are too long, truncate each one and drop the last, as upstream does. */
 export function warningHeaders(warnings: readonly string[]): string[] {
   const texts = warnings.filter((text) => text !== '');
   if (texts.reduce((length, text) => length + text.length, 0) <= WARNINGS_LENGTH_MAX)
@@ -147,7 +147,7 @@ export function warningHeaders(warnings: readonly string[]): string[] {
   return shortened;
 }
 
-/** `299 - "text"`, without control characters. Clients expect UTF-8, of which Node writes one byte for each character. */
+/** Formats `299 - "text"` without control characters. Node writes one byte per header character, so the text is encoded as UTF-8 first. */
 function warningHeader(text: string): string {
   const clean = text
     .replaceAll(/\p{Cc}/gu, ' ')

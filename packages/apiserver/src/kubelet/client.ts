@@ -10,11 +10,11 @@ import type { ApiServerFlags } from '../flags.ts';
 import type { KubeletAddress } from './locate.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
-/** Time limit for the kubelet's answer. Attaching may have to wait for the engine. */
+/** Time limit for the kubelet's response. Attaching may have to wait for the container runtime. */
 const UPGRADE_TIMEOUT_MS = 30_000;
 const ERROR_TEXT_BYTES_MAX = 64 * 1024;
 
-/** The kubelet's response, if it has refused the upgrade. */
+/** The kubelet's response, if it has rejected the upgrade. */
 export interface Refusal {
   readonly refused: { readonly code: number; readonly contentType: string; readonly text: string };
 }
@@ -29,7 +29,7 @@ export interface Upgraded {
 
 /** A client of the kubelets. Their certificates are verified for the node's *name*, whatever the address is. */
 export class KubeletClient {
-  /** The service with the logs of a lab's members, which are shown as pods without a node. */
+  /** The service that provides logs for the lab's own processes, which appear as pods without a node. */
   readonly members: KubeletAddress | undefined;
   readonly #tls: Readonly<Record<'ca' | 'cert' | 'key', Buffer | undefined>>;
 
@@ -69,8 +69,8 @@ export class KubeletClient {
   }
 
   /**
-   * Requests an upgrade. If the kubelet refuses it, nothing more of the client may reach the kubelet, because it would be taken for a
-   * request of the API server itself (CVE-2018-1002105). Throws an ApiError if the kubelet cannot be reached.
+   * Requests an upgrade. If the kubelet rejects it, no more client data may be forwarded, because the kubelet would treat that as a request
+   * from the API server itself (CVE-2018-1002105). Throws an ApiError if the kubelet cannot be reached.
    */
   upgrade(
     kubelet: KubeletAddress,
@@ -134,7 +134,7 @@ export async function textOf(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString().trim();
 }
 
-/** The certificate of this service is for the lab's control service, or for the member that has the engine's socket. */
+/** The endpoint's certificate is issued either to the lab's control service or to the process that has the container engine's socket. */
 function membersEndpoint(url: string | undefined): KubeletAddress | undefined {
   if (url === undefined) return undefined;
   const { hostname, port } = new URL(url);

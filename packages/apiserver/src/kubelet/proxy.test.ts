@@ -171,7 +171,7 @@ async function log(path: string): Promise<{ code: number; text: string }> {
   return { code: response.code, text };
 }
 
-test("the log comes from the kubelet, asked with the API server's own identity and only known options", async () => {
+test("logs are fetched from the kubelet with the API server's identity and only the known options", async () => {
   assert.deepEqual(await log('web/log?tailLines=5&follow=false&insecureSkipTLSVerifyBackend=true&x=y'), {
     code: 200,
     text: 'a line of the log\n',
@@ -181,7 +181,7 @@ test("the log comes from the kubelet, asked with the API server's own identity a
   assert.equal(last?.peer, 'kube-apiserver-kubelet-client');
 });
 
-test('a log can be read over WebSocket: as bytes, or as texts of base64', async () => {
+test('logs can be read over WebSocket, as binary or base64 messages', async () => {
   const url = `wss://127.0.0.1:${port}/api/v1/namespaces/ns/pods/web/log?container=c`;
   const read = async (protocol: string): Promise<string> => {
     const client = new WebSocket(url, [protocol], { ca: ca.cert, ...admin });
@@ -194,13 +194,13 @@ test('a log can be read over WebSocket: as bytes, or as texts of base64', async 
   assert.equal(Buffer.from(await read('base64.binary.k8s.io'), 'base64').toString(), 'a line of the log\n');
 });
 
-test('what the kubelet refuses is refused in its words', async () => {
+test("the kubelet's error message is passed to the client", async () => {
   const refused = await log('web/log?previous=true');
   assert.equal(refused.code, 400);
   assert.equal(JSON.parse(refused.text).message, 'previous terminated container "c" in pod "web" not found');
 });
 
-test('a log of a pod with several containers needs a name; of a pod on no node it is empty', async () => {
+test('logs of a multi-container pod need a container name, and an unscheduled pod has an empty log', async () => {
   const unclear = await log('two/log');
   assert.equal(unclear.code, 400);
   assert.equal(
@@ -214,7 +214,7 @@ test('a log of a pod with several containers needs a name; of a pod on no node i
   assert.deepEqual(await log('pending/log'), { code: 200, text: '' });
 });
 
-test("S1 a kubelet is known by its node's name, not by its address", async () => {
+test("S1 a kubelet's certificate is verified against its node name, not its address", async () => {
   const refused = await log('impostor/log');
   assert.equal(refused.code, 500);
   assert.match(refused.text, /Hostname\/IP does not match certificate's altnames|altnames/);
@@ -238,14 +238,14 @@ test("exec is passed through once the kubelet has switched protocols, without th
   assert.deepEqual([last?.headers.authorization, last?.headers['impersonate-user']], [undefined, undefined]);
 });
 
-test('port-forward goes to the pod, attach to its container', async () => {
+test('port-forward is routed to the pod, and attach to the container', async () => {
   assert.equal((await upgrade('/api/v1/namespaces/ns/pods/two/portforward?ports=80')).code, 101);
   assert.equal(seen.at(-1)?.path, '/portForward/ns/two?port=80');
   assert.equal((await upgrade('/api/v1/namespaces/ns/pods/two/attach?container=b&stdout=true')).code, 101);
   assert.equal(seen.at(-1)?.path, '/attach/ns/two/b?output=1');
 });
 
-test('after a refused upgrade no byte of the client reaches the kubelet', async () => {
+test('no client data reaches the kubelet after a rejected upgrade', async () => {
   const refused = await upgrade(
     '/api/v1/namespaces/ns/pods/web/exec?command=refuse',
     'GET /pods HTTP/1.1\r\n\r\n',
@@ -257,11 +257,11 @@ test('after a refused upgrade no byte of the client reaches the kubelet', async 
 
 const REFUSED: [string, string, number, RegExp][] = [
   ['without an upgrade', '', 400, /Upgrade request required/],
-  ['into a pod on no node', 'pending/exec?command=ls', 400, /pod pending does not have a host assigned/],
-  ['into a pod that is not there', 'none/exec?command=ls', 404, /pods ..none.. not found/],
+  ['into an unscheduled pod', 'pending/exec?command=ls', 400, /pod pending does not have a host assigned/],
+  ['into a missing pod', 'none/exec?command=ls', 404, /pods ..none.. not found/],
 ];
 for (const [title, path, code, message] of REFUSED) {
-  test(`exec ${title} is ${code}`, async () => {
+  test(`exec ${title} gets ${code}`, async () => {
     const answer =
       path === ''
         ? await api.ask('POST /api/v1/namespaces/ns/pods/web/exec?command=ls')

@@ -9,7 +9,7 @@ import type { Lookup } from '../registry/lookup.ts';
 import type { KubeletClient, Refusal, Upgraded } from './client.ts';
 import { containerOf, kubeletOf, podOf } from './locate.ts';
 
-/** Credentials of the client, which are only for the API server and the framing of a body, which is not sent. */
+/** Headers that are not forwarded: the client's credentials, and the framing of a body that is not sent. */
 const WITHHELD = new Set([
   'authorization',
   'cookie',
@@ -43,7 +43,7 @@ export async function connectToKubelet(
   relay(connection, backend);
 }
 
-/** Connects the client directly with the backend. A refusal is forwarded unchanged. */
+/** Connects the client directly with the backend. A rejection is forwarded unchanged. */
 export function relay(
   { socket, head }: { readonly socket: Duplex; readonly head: Buffer },
   backend: Upgraded | Refusal,
@@ -73,7 +73,9 @@ function target(call: Call, pod: Pod): { path: string; nodeName: string } {
   const subresource = info.subresource;
   const isForward = subresource === 'portforward';
   if (isMemberPod(pod))
-    throw errors.badRequest(`pod ${info.name} represents a process of the lab, which is in no container`);
+    throw errors.badRequest(
+      `pod ${info.name} represents a process of the lab, which does not run in a container`,
+    );
   if (!pod.spec.nodeName) throw errors.badRequest(`pod ${info.name} does not have a host assigned`);
   if (subresource === 'exec' && isPodTerminal(pod)) {
     throw errors.badRequest(

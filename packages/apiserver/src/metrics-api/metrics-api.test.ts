@@ -14,7 +14,7 @@ before(async () => {
 });
 after(() => api.stop());
 
-test('kubectl top finds the metrics API in discovery, and may ask for nodes and pods', async () => {
+test('kubectl top finds the metrics API in discovery, and can query nodes and pods', async () => {
   const groups = (await api.ask('GET /apis')).json as { groups: { name: string }[] };
   assert.ok(groups.groups.some(({ name }) => name === 'metrics.k8s.io'));
   const list = (await api.ask('GET /apis/metrics.k8s.io/v1beta1')).json as { resources: object[] };
@@ -105,7 +105,7 @@ async function ask(
   return outcome?.kind === 'object' ? outcome.object : undefined;
 }
 
-test('usage is told as the metrics server tells it; nodes that do not answer are left out', async () => {
+test("usage is reported in the metrics server's format, omitting unreachable nodes", async () => {
   const { items } = (await ask('nodes', 'list')) as {
     items: { metadata: object; usage: object; window: string }[];
   };
@@ -127,7 +127,7 @@ test('usage is told as the metrics server tells it; nodes that do not answer are
   assert.match(JSON.stringify(selected.items[0]?.metadata.annotations), /declared/);
 });
 
-test("the pods that represent a lab's members have the usage that the lab measures", async () => {
+test("pods that represent the lab's own processes report the usage that the lab measures", async () => {
   pods.push({
     metadata: { name: 'etcd-1', namespace: 'ns', uid: 'etcd', labels: { app: 'etcd' } },
     spec: { nodeName: 'control-plane', schedulerName: MEMBERS_SCHEDULER },

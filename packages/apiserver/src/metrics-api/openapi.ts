@@ -10,7 +10,7 @@ const TIME = `${META}.Time`;
 
 const described = (description: string, type: Json): Json => ({ description, ...type });
 const refTo = (id: string): Json => ({ allOf: [{ $ref: `${REF}${id}` }] });
-const usage = described('The CPU and the memory that are in use.', {
+const usage = described('The CPU and memory usage.', {
   type: 'object',
   additionalProperties: { $ref: `${REF}${QUANTITY}` },
 });
@@ -34,22 +34,24 @@ export function defineMetrics(prefix: string, group: string, version: string): v
     properties: {
       ...texts,
       metadata: described(objectDescriptions().metadata, refTo(`${META}.ObjectMeta`)),
-      timestamp: described('The end of the time in which the use was measured.', refTo(TIME)),
-      window: described('The length of that time.', { type: 'string' }),
+      timestamp: described('The end of the window in which the usage was measured.', refTo(TIME)),
+      window: described('The length of the measurement window.', { type: 'string' }),
       ...more,
     },
   });
-  const containers = described('The use of each container.', {
+  const containers = described('The resource usage of each container.', {
     type: 'array',
     items: { $ref: `${REF}${container}` },
   });
   define('ContainerMetrics', [QUANTITY], () => ({
-    description: 'What a container uses.',
+    description: 'The resource usage of a container.',
     required: ['name', 'usage'],
     properties: { name: described('The name of the container.', { type: 'string' }), usage },
   }));
-  define('NodeMetrics', ['ObjectMeta', TIME, QUANTITY], measured('What a node uses.', { usage }));
-  define('PodMetrics', ['ObjectMeta', TIME, container], measured('What a pod uses.', { containers }));
+  define('NodeMetrics', ['ObjectMeta', TIME, QUANTITY], measured('The resource usage of a node.', { usage }));
+  define('PodMetrics', ['ObjectMeta', TIME, container], measured('The resource usage of a pod.', {
+    containers,
+  }));
   for (const kind of ['NodeMetrics', 'PodMetrics']) {
     const items = { type: 'array', items: { $ref: `${REF}${prefix}${kind}` } };
     define(`${kind}List`, ['ListMeta', `${prefix}${kind}`], (texts) => ({

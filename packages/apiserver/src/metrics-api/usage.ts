@@ -19,10 +19,10 @@ export interface Usage {
   readonly memory?: { readonly workingSetBytes?: number };
 }
 
-/** Requests within this time share an answer. */
+/** Requests within this time share one result. */
 const KEPT_MS = 1_000;
 const TIMEOUT_MS = 4_000;
-/** If a thousand kubelets were asked at once, most would not be heard in time. */
+/** Limits concurrency. If a thousand kubelets were queried at once, most would time out. */
 const ASKED_MAX = 32;
 
 /** Reads the usage of nodes and their pods from the kubelets. */
@@ -39,7 +39,7 @@ export class UsageReader {
     this.#deps = deps;
   }
 
-  /** The usage of a lab's members, which are shown as pods. Undefined if their service does not answer. */
+  /** The usage of the lab's own processes, which appear as pods. Undefined if their service does not respond. */
   ofMembers(): Promise<Summary | undefined> {
     return this.#shared('', () => this.#deps.kubelets.members);
   }

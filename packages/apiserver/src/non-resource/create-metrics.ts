@@ -32,7 +32,7 @@ export function createMetrics({
     'request_kind="mutating"': limiter.mutating,
   }));
   const flow = 'apiserver_flowcontrol';
-  metrics.gauge(`${flow}_current_executing_requests`, 'Requests under way by priority level.', () =>
+  metrics.gauge(`${flow}_current_executing_requests`, 'Requests in flight by priority level.', () =>
     limiter.counts('inUse'),
   );
   metrics.gauge(`${flow}_current_inqueue_requests`, 'Requests that wait for a seat.', () =>
@@ -41,9 +41,7 @@ export function createMetrics({
   metrics.gauge(`${flow}_nominal_limit_seats`, 'Seats that are reserved for a priority level.', () =>
     limiter.counts('nominal'),
   );
-  metrics.gauge(`${flow}_rejected_requests_total`, 'Requests told to come back later.', () =>
-    limiter.rejections(),
-  );
+  metrics.gauge(`${flow}_rejected_requests_total`, 'Requests rejected with 429.', () => limiter.rejections());
   metrics.gauge('apiserver_longrunning_requests', 'Open watches.', () => ({
     'verb="WATCH"': objects.cache.watcherCount,
   }));

@@ -4,12 +4,12 @@ import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
 import { textBody } from '../respond/body.ts';
 
-/** Answers a path (or everything below it) that does not belong to a resource. Returns undefined if it is not responsible after all. */
+/** Handles a non-resource path, or a whole subtree. A handler can return undefined to decline a request. */
 export interface NonResourceRoute {
   readonly path: string;
-  /** Also answers all paths below. */
+  /** Also handles all paths below this one. */
   readonly below?: boolean;
-  /** Other routes only answer GET and HEAD. */
+  /** Routes without this only accept GET and HEAD. */
   readonly takesPost?: boolean;
   handle(
     request: ApiRequest,

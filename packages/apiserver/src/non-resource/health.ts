@@ -5,7 +5,7 @@ import type { NonResourceRoute } from './handler.ts';
 
 export interface HealthCheck {
   readonly name: string;
-  /** Such a check is not part of `/livez`. */
+  /** If true, the check is not part of `/livez`. */
   readonly isForReadiness?: boolean;
   isOk(): boolean | Promise<boolean>;
 }

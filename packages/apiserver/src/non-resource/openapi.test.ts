@@ -54,7 +54,7 @@ function definition(i: number): object {
   };
 }
 
-test('a definition that goes while its document is written leaves nothing behind that refers to it', async () => {
+test('a CRD that is deleted while the document is being built leaves no dangling references', async () => {
   const gone = api.ask(`DELETE ${CRDS}/things0.g0.example.com`);
   const { text, json } = await api.ask('GET /openapi/v2');
   assert.equal((await gone).code, 200);
@@ -63,7 +63,7 @@ test('a definition that goes while its document is written leaves nothing behind
   while ((await api.ask('GET /openapi/v2')).text.includes('g0.example.com')) await setTimeout(20);
 });
 
-test('hundreds of definitions are described without keeping others waiting', async () => {
+test('building the document for hundreds of CRDs does not block other requests', async () => {
   for (const [path, accept] of [['v3'], ['v2'], ['v2', PROTOBUF]]) {
     let response: ApiResponse | undefined;
     const took = await longestTurn(async () => {
@@ -74,7 +74,7 @@ test('hundreds of definitions are described without keeping others waiting', asy
   }
 });
 
-test('the document is compressed for clients that ask for it, the second time too', async () => {
+test('the document is compressed on request, also when it is cached', async () => {
   const { text } = await api.ask('GET /openapi/v2');
   for (const _ of ['new', 'kept']) {
     const response = await api.raw('GET /openapi/v2', { headers: { 'accept-encoding': 'gzip' } });
@@ -85,7 +85,7 @@ test('the document is compressed for clients that ask for it, the second time to
   }
 });
 
-test('a client that has a document is told so, until the document changes', async () => {
+test('a request with the current ETag gets 304 until the document changes', async () => {
   const paths = ['/openapi/v3', `/openapi/v3/${LAST}`, '/openapi/v2'];
   const ask = (path: string, etag = '') => api.ask(`GET ${path}`, { headers: { 'if-none-match': etag } });
   const tags = await Promise.all(paths.map(async (path) => (await ask(path)).headers['etag'] ?? ''));

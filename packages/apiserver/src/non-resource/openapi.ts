@@ -79,7 +79,7 @@ export function openapiRoutes(
         if (document === undefined) return undefined;
         const response = body(200, 'application/json', document);
         const etag = `"${hash}"`;
-        // A client that requests a document by its hash may cache it for ever.
+        // A client that requests a document by its hash may cache it forever.
         const isPinned = request.query.get('hash') === hash;
         const expires = new Date(clock.now() + IMMUTABLE_SECONDS * 1000).toUTCString();
         const caching = isPinned ? { 'cache-control': 'public, immutable', expires } : {};
@@ -94,7 +94,7 @@ const ZIPPED = { 'content-encoding': 'gzip' };
 const FAST = { level: 1 };
 const zip = promisify<Buffer, ZlibOptions, Buffer>(gzip);
 
-/** What the OpenAPI v2 document is made from. */
+/** The inputs from which the OpenAPI v2 document is built. */
 interface State {
   readonly version: number;
   readonly documents: readonly RemoteDocument[];
@@ -106,7 +106,7 @@ interface Known {
   readonly zipped: Buffer | undefined;
 }
 
-/** What is known of the OpenAPI v2 documents until something changes: a client that has the document costs nothing. */
+/** Caches the ETag and compressed form of each OpenAPI v2 document until something changes, so that conditional requests are cheap. */
 class KnownDocuments {
   readonly #served: Served;
   readonly #aggregator: Aggregator;

@@ -9,7 +9,7 @@ suite('zpages', () => {
   });
   after(() => api.stop());
 
-  test('statusz says how long the server has run, and flagz how it was started', async () => {
+  test('statusz shows the uptime, and flagz shows the flags', async () => {
     const statusz = await api.ask('GET /statusz', { headers: { accept: 'application/json, */*' } });
     assert.match(
       statusz.text,
@@ -20,7 +20,7 @@ suite('zpages', () => {
     assert.match((await api.ask('GET /flagz')).text, /\nsecure-port=6443\n/);
   });
 
-  test('both are objects for clients that name the kind', async () => {
+  test('both return objects to clients that request their kind', async () => {
     const form = (kind: string, version = 'v1beta1') => ({
       headers: { accept: `application/json;as=${kind};v=${version};g=config.k8s.io` },
     });
@@ -33,7 +33,7 @@ suite('zpages', () => {
     assert.equal((await api.ask('GET /statusz', { headers: { accept: 'application/json' } })).code, 406);
   });
 
-  test('monitoring may read them, others may not', async () => {
+  test('the monitoring group can read them, but other users cannot', async () => {
     assert.equal(
       (await api.ask('GET /statusz', { as: { name: 'm', groups: ['system:monitoring'] } })).code,
       200,
@@ -41,7 +41,7 @@ suite('zpages', () => {
     assert.equal((await api.ask('GET /flagz', { as: 'jane' })).code, 403);
   });
 
-  test('a feature gate takes them away', async () => {
+  test('feature gates disable them', async () => {
     const without = await Harness.start({ flags: { 'feature-gates': ['ComponentStatusz=false'] } });
     assert.equal((await without.ask('GET /statusz')).code, 404);
     await without.stop();

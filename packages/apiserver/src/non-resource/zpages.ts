@@ -11,7 +11,7 @@ const GROUP = 'config.k8s.io';
 const NO_INTERFACE =
   'This endpoint is not meant to be machine parseable, has no formatting compatibility guarantees ' +
   'and is for debugging purposes only.';
-/** Paths of the API itself, which are no help in finding a fault. */
+/** The API's own paths, which are not useful for troubleshooting. */
 const WITHOUT_STATUS = new Set(['/apis', '/api', '/openid', '/openapi', '/.well-known']);
 
 export interface StatuszFacts {
@@ -51,7 +51,7 @@ export function statuszRoute({ now, startedMs, paths }: StatuszFacts): NonResour
   };
 }
 
-/** Flags name files but never contain what is in them, so none is secret. */
+/** No flag is redacted, because secrets are only passed as file paths. */
 export function flagzRoute(flags: Readonly<Record<string, string>>): NonResourceRoute {
   const sorted = Object.entries(flags).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const lines = sorted.map(([name, value]) => `${name}=${value}`);
@@ -61,7 +61,7 @@ export function flagzRoute(flags: Readonly<Record<string, string>>): NonResource
   };
 }
 
-/** The minor version whose behaviour is offered: `1.36`. */
+/** The emulated minor version, such as `1.36`. */
 function emulated(version: string): string {
   return version.split('.', 2).join('.');
 }
@@ -70,7 +70,7 @@ function twoDigits(number: number): string {
   return String(number).padStart(2, '0');
 }
 
-/** Objects have to be asked for by kind, because their form may change from version to version. Everything else gets the text. */
+/** Returns an object only if the client asks for its kind, because the format may change between versions. Otherwise returns text. */
 function answer(
   { headers }: ApiRequest,
   kind: 'Statusz' | 'Flagz',

@@ -8,19 +8,19 @@ import type { Lookup } from '../registry/lookup.ts';
 import type { Store } from '../store/store.ts';
 
 /**
- * The places at which an optional part can join the server. A part's `part.ts` is small, and imports the rest of its folder when a flag
- * or a request asks for it. `F` are the parsed flags that it reads.
+ * The hooks through which an optional feature extends the server. Each feature's `part.ts` is small, and only imports the rest of its
+ * folder when a flag or request needs it. `F` is the type of the parsed flags that it reads.
  */
 export interface OptionalPart<F = object> {
   readonly flags?: FlagSpecs;
   /** Returns the store that the server uses instead. */
   wrapStore?(store: Store, context: Context<F>): Promise<Store>;
-  /** Adds a way to authenticate. */
+  /** Adds an authenticator. */
   joinAuthenticator?(
     authenticator: Authenticator,
     context: Context<F> & { readonly lookup: Lookup },
   ): Promise<void>;
-  /** A check of writes that depends on the user, and that no flag turns off. */
+  /** A per-user check on writes that no flag can disable. */
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
   /** The API group that is only served with this guard. */
   readonly guardedGroup?: string;

@@ -8,13 +8,13 @@ import { requestHeader } from './request-header/part.ts';
 import { tokenFile } from './token-file/part.ts';
 import { tokenWebhook } from './token-webhook/part.ts';
 
-/** The server runs without any of these. The ways to authenticate are tried in this order. */
+/** The server can run without any of these. Authenticators are tried in this order. */
 export const PARTS: readonly OptionalPart[] = [
-  requestHeader, // a proxy in front of the server names the user in headers
+  requestHeader, // authenticating proxy
   tokenFile, // static tokens
-  bootstrapToken, // tokens with which new nodes join
+  bootstrapToken, // bootstrap tokens for new nodes
   oidc, // ID tokens of OpenID Connect issuers
-  tokenWebhook, // another service verifies tokens
+  tokenWebhook, // webhook token authentication
   encryption, // encryption at rest
   devices, // who may write which fields of ResourceClaims
   csi, // service account tokens for CSI drivers

@@ -63,7 +63,7 @@ async function forwarded(asked: ApiRequest) {
   return { code: outcome.code, headers: outcome.headers, text: await text(outcome.body) };
 }
 
-test('any verb goes on with its body, query and cookies, and without what proves who the client is', async () => {
+test("any method is forwarded with its body, query and cookies, but without the client's credentials", async () => {
   const own = {
     authorization: 'Bearer secret',
     'impersonate-user': 'admin',
@@ -84,7 +84,7 @@ test('any verb goes on with its body, query and cookies, and without what proves
   );
 });
 
-test('redirects and links of pages lead through the proxy again', async () => {
+test('redirects and HTML links are rewritten to go through the proxy', async () => {
   assert.equal((await forwarded(request(`${PREFIX}?q=1`))).headers['location'], `${PREFIX}/?q=1`);
   assert.equal((await forwarded(request(`${PREFIX}/moved`))).headers['location'], `${PREFIX}/here`);
   const zipped = await forwarded(request(`${PREFIX}/zipped`));
@@ -113,7 +113,7 @@ for (const [html, want] of LINKS) {
   });
 }
 
-test('an upgrade is the backend’s to grant', async () => {
+test('the backend decides whether to accept an upgrade', async () => {
   const granted = await forwardUpgrade(request(`${PREFIX}/ws`, 'GET', '', { upgrade: 'websocket' }), backend);
   assert.ok('response' in granted);
   assert.equal(granted.head.toString() + (await text(granted.socket)), 'hello');
@@ -129,7 +129,7 @@ test('names of pods and Services may have a scheme and a port', () => {
     assert.throws(() => parseTarget(bad, 'pod'), /invalid pod request/);
 });
 
-test('nobody there is 503', async () => {
+test('an unreachable backend gives 503', async () => {
   const nobody: Backend = { connect: () => Promise.reject(new Error('connection refused')) };
   await assert.rejects(
     forwardRequest(request(`${PREFIX}/`), nobody),
@@ -139,12 +139,12 @@ test('nobody there is 503', async () => {
   );
 });
 
-test('an answer may have 1 MiB of headers, and more is 503', async () => {
+test('a response may have 1 MiB of headers, and larger ones give 503', async () => {
   assert.equal((await forwarded(request(`${PREFIX}/header/1000000`))).code, 200);
   await assert.rejects(forwarded(request(`${PREFIX}/header/${2 ** 20}`)), { code: 503 });
 });
 
-test('a body is framed with every method, so that the backend does not take it for another request', async () => {
+test('a body is framed for every method, so the backend cannot mistake it for another request', async () => {
   const inner = 'GET /inner HTTP/1.1\r\nHost: x\r\n\r\n';
   for (const method of ['GET', 'DELETE', 'OPTIONS']) {
     for (const headers of [{}, { 'content-length': String(inner.length) }]) {
@@ -154,7 +154,7 @@ test('a body is framed with every method, so that the backend does not take it f
   }
 });
 
-test('only GET and HEAD are redirected to the path with a slash', async () => {
+test('only GET and HEAD are redirected to the path with a trailing slash', async () => {
   assert.equal((await forwarded(request(PREFIX, 'HEAD'))).code, 301);
   for (const method of ['DELETE', 'POST', 'PUT', 'PATCH', 'OPTIONS']) {
     assert.equal((await forwarded(request(`${PREFIX}?q=1`, method))).code, 200);

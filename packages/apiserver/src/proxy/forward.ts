@@ -9,14 +9,14 @@ import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts
 import type { Backend } from './backend.ts';
 import { linkRewriter, proxiedUrl } from './links.ts';
 
-/** Headers with the client's credentials or impersonation are only for the API server. The length belongs to the framing. */
+/** Credentials and impersonation headers are only for the API server. The body's length is set separately by `framingOf`. */
 const WITHHELD = /^(:|authorization$|impersonate-|x-remote-|x-forwarded-(uri|host|proto)$|content-length$)/;
 
 /** Splits the path into the part of the proxy and the part for the backend. */
 export interface ProxyPath {
   /** `/api/v1/namespaces/default/pods/web/proxy`. */
   readonly prefix: string;
-  /** Empty if there is not even a slash. */
+  /** Empty if the prefix is not even followed by a slash. */
   readonly rest: string;
 }
 
@@ -26,7 +26,7 @@ export function proxyPath(path: string): ProxyPath {
   return { prefix: path.slice(0, end), rest: path.slice(end) };
 }
 
-/** Forwards a request of any method and streams the response. Links in pages are changed so that they lead through the proxy. */
+/** Forwards a request of any method and streams the response. Links in HTML pages are rewritten to go through the proxy. */
 export async function forwardRequest(request: ApiRequest, backend: Backend): Promise<Outcome> {
   const { prefix, rest } = proxyPath(request.path);
   const query = request.query.toString();
@@ -60,7 +60,9 @@ export async function forwardRequest(request: ApiRequest, backend: Backend): Pro
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
-/** Node frames a body by itself only for POST, PUT and PATCH. With another method the backend would read the body as the next request. */
+/**
+ * Node only frames a body automatically for POST, PUT and PATCH. With other methods, the backend would read the body as the next request.
+ */
 function framingOf({ stream, headers }: ApiRequest): Record<string, string> {
   const length = headers['content-length'];
   if (stream === undefined) return {};

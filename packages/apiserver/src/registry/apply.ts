@@ -26,7 +26,7 @@ export async function applyObject(call: Call, registry: Registry, patch: unknown
   const applied = (live: KubeObject | undefined): KubeObject => {
     const decoded = applyServerSide(call.resource, live, structuredClone(patch), options);
     if (decoded.unknown.length > 0) {
-      // Unknown fields are always refused, whatever validation the client requests, because they could have no owner.
+      // Unknown fields are always rejected, whatever validation the client requests, because they could have no owner.
       const { kind, apiVersion } = call.resource;
       const what = `${call.info.namespace}/${call.info.name}; ${apiVersion}, Kind=${kind}`;
       throw errors.badRequest(
@@ -65,7 +65,7 @@ export async function applyObject(call: Call, registry: Registry, patch: unknown
   }
 }
 
-/** The words that deployment tools look for in the message. */
+/** Uses the wording that deployment tools look for in the message. */
 function undeclared(unknown: readonly string[]): string {
   const lines = unknown.map((text) =>
     text.replace(/^unknown field "(.*)"$/s, '.$1: field not declared in schema'),

@@ -11,7 +11,7 @@ import type { Call } from './call.ts';
 
 /**
  * Decodes the request's body as an object of the path's kind. `fieldValidation` decides whether unknown fields are dropped, reported or
- * refused.
+ * rejected.
  */
 export async function objectOfBody(call: Call, into: ServedResource): Promise<KubeObject> {
   const decoded = decodeObject(await call.request.body(), call.request.headers['content-type'], { into });
@@ -34,7 +34,7 @@ export async function bodyAs<T extends object>(call: Call, definitionName: strin
   return decoded.object;
 }
 
-/** Parses the body of a PATCH. The duplicate fields of other patches than an apply are reported together with the unknown ones. */
+/** Parses the body of a PATCH. Except in an apply, duplicate fields are reported together with unknown ones. */
 export async function patchOfBody(call: Call): Promise<Patch> {
   const patch = parsePatch(await call.request.body(), call.request.headers['content-type']);
   if (patch.kind === 'apply') {
@@ -47,7 +47,7 @@ export async function patchOfBody(call: Call): Promise<Patch> {
 
 /**
  * Handles unknown and duplicate fields according to `fieldValidation`: Ignore drops them, Warn (the default) also reports them, and Strict
- * refuses the request with the error from `refuse`.
+ * rejects the request with the error from `refuse`.
  */
 export function checkUnknown(
   { query, warnings }: Pick<Call, 'query' | 'warnings'>,
@@ -81,9 +81,9 @@ export function withMetadata(object: KubeObject): KubeObject {
 
 /** The name of the writer: from the query, or else the first word of the User-Agent. */
 export function fieldManagerOf({ query, request }: Pick<Call, 'query' | 'request'>): string {
-  const told = query.get('fieldManager') ?? '';
+  const given = query.get('fieldManager') ?? '';
   return (
-    told ||
+    given ||
     (request.headers['user-agent'] ?? '').split('/', 1)[0]?.slice(0, FIELD_MANAGER_LENGTH_MAX) ||
     'unknown'
   );

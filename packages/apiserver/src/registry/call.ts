@@ -13,13 +13,13 @@ export interface Call {
   readonly subresource: ServedSubresource | undefined;
   readonly user: User;
   readonly query: URLSearchParams;
-  /** The endpoint for the ownership of fields, if it differs from `subresource`: `scale` writes the object itself. */
+  /** The subresource to record in managed fields, if it differs from `subresource`. A `scale` request writes the object itself. */
   readonly ownedThrough?: string;
   /** Texts for `Warning` headers, to which verbs may add. */
   readonly warnings: Set<string>;
   /** Annotations of the request's audit event, to which admission may add. */
   readonly annotations: Map<string, string>;
-  /** Is told of each write of the request, if they are traced. */
+  /** Records each write of the request, if tracing is enabled. */
   tracer?: RequestTracer | undefined;
   /** Throws 403 unless the user may also use this verb on the same object. */
   mayAlso(verb: string): Promise<void>;

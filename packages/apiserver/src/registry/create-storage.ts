@@ -29,7 +29,7 @@ export interface Storage {
 /** Writes to these API groups need the guard of an optional part, so a server without that part does not serve them. */
 const GUARDED_GROUPS = ['resource.k8s.io'];
 
-/** The store with what optional parts put around it, such as encryption. */
+/** Wraps the store in the layers that optional features add, such as encryption. */
 export async function wrapStore(plain: Store, context: Context<ApiServerFlags>): Promise<Store> {
   let store = plain;
   for (const part of PARTS) store = (await part.wrapStore?.(store, context)) ?? store;

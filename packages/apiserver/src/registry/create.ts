@@ -62,7 +62,7 @@ export async function storeNew(
   // It is called before admission, because fields that the cluster adds have no manager.
   const findManagers = () =>
     owners === 'applied' ? applied : trackCreate(resource, object, trackingOf(call, objects.clock));
-  const store = dryRun ? pretendToCreate : createCharged;
+  const store = dryRun ? dryRunCreate : createCharged;
   // #region admission
   applyDefaults(resource, object);
   const managers = findManagers(); // Field managers record which client set which field.
@@ -99,14 +99,14 @@ function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }
 }
 
 function complete({ resource, info }: Call, registry: Registry, object: KubeObject): void {
-  // Webhooks see objects without a generated name, and may change from what it is generated, but not the namespace.
+  // Webhooks see the object before its name is generated. They may change `generateName`, but not the namespace.
   if (resource.namespaced && object.metadata.namespace !== info.namespace) throw wrongNamespace();
   giveIdentity(registry, object);
   prepareForCreate(resource, object);
   registry.gated.dropDisabled(resource, object, undefined);
 }
 
-/** Gives a Service its addresses and ports, and calls `write` with the keys that claim them, until no other Service is quicker. */
+/** Allocates a Service's IPs and ports, and calls `write` with the keys that claim them. Retries if another Service claims one first. */
 function withClaims(
   { allocators }: Registry,
   resource: ServedResource,
@@ -129,8 +129,8 @@ function keyOf(resource: ServedResource, { metadata }: KubeObject): string {
   return resource.namespaced ? `${metadata.namespace}/${metadata.name}` : metadata.name;
 }
 
-/** A dry run is refused as the write would be, and stores nothing. */
-async function pretendToCreate(
+/** A dry run fails whenever the real write would, but stores nothing. */
+async function dryRunCreate(
   { objects, admission }: Registry,
   attributes: Attributes,
   object: KubeObject,
@@ -209,14 +209,14 @@ export function attributesOf(
     isDryRun: isDryRun(call.query.getAll('dryRun')),
     options: () => requestOptions(call, operation),
     warn: (text) => void call.warnings.add(text),
-    // As in upstream, the first value stays if an operation on several objects gives several.
+    // As in upstream, the first value wins if an operation on several objects sets the same annotation again.
     annotate: (key, value) => void (call.annotations.has(key) || call.annotations.set(key, value)),
   };
 }
 
 const OPTIONS_KINDS = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' };
 
-/** The query in the form that webhooks get. A patch creates or updates an object, and has the options of that. */
+/** Converts the query to the options that webhooks get. A patch has CreateOptions or UpdateOptions, depending on what it does. */
 function requestOptions(
   { query }: Call,
   operation: Attributes['operation'],

@@ -31,7 +31,7 @@ export async function deleteObject(call: Call, registry: Registry): Promise<Outc
   checkDeletable(call.resource, call.info.name);
   for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
   const { entry, type } = await deleteByKey(call, registry, keyOfCall(call), options);
-  // As in upstream, only a client that uses the deprecated option learns from the code that the object still exists.
+  // As in upstream, the status code only shows that the object still exists if the client used the deprecated `orphanDependents`.
   if (type !== 'delete' && options.orphanDependents === false) return { kind: 'entry', code: 202, entry };
   if (type !== 'delete' || call.resource.rules.deletion?.answersWithObject === true)
     return { kind: 'entry', code: 200, entry };
@@ -62,7 +62,7 @@ export async function deleteCollection(call: Call, registry: Registry): Promise<
       if (!isStatus(error, 'NotFound')) throw error;
     }
   }
-  // As in upstream, the answer is the list as it was before.
+  // As in upstream, the response is the list as it was before the deletion.
   return found;
 }
 

@@ -18,7 +18,7 @@ const ON_COLLECTION = new Set(['create']);
 /** For these verbs, the name may come from a field selector instead of the path. */
 const MAY_SELECT = new Set(['list', 'watch', 'deletecollection']);
 
-/** All namespaces together can only be read: no single request may empty them all. */
+/** Only reads may span all namespaces, so that no single request can empty them all. */
 const IN_ONE_NAMESPACE = new Set(['create', 'deletecollection']);
 
 const NO_WATCH_LIST = forbidden(

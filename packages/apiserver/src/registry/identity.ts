@@ -1,4 +1,4 @@
-/** Checks what a written object says about its name, version and deletion, which its path and the stored object determine. */
+/** Checks that a written object's name, resourceVersion and deletion fields are consistent with the path and the stored object. */
 import { errors, type FieldError, invalid, type KubeObject } from '@kubelab/api';
 import { allowsUnconditionalUpdate } from '@kubelab/api/server';
 import type { Call } from './call.ts';
@@ -14,7 +14,7 @@ export function checkName({ info }: Pick<Call, 'info'>, name: string | undefined
   throw errors.badRequest(what);
 }
 
-/** Without a version (or with version 0) an update replaces any version, which some kinds do not allow. */
+/** An update without a resourceVersion (or with 0) is unconditional, which some kinds do not allow. */
 export function settleVersion({ resource, info }: Call, { metadata }: KubeObject, old: KubeObject): void {
   if (metadata.resourceVersion && metadata.resourceVersion !== '0') return;
   if (!allowsUnconditionalUpdate(resource)) {
@@ -24,7 +24,7 @@ export function settleVersion({ resource, info }: Call, { metadata }: KubeObject
   metadata.resourceVersion = old.metadata.resourceVersion;
 }
 
-/** Throws ApiError 422 for an update that would start or change a deletion. Leaving the marks out changes nothing. */
+/** Throws ApiError 422 if an update sets or changes the deletion timestamp or grace period. Omitting them changes nothing. */
 export function refuseDeletionMarks(
   { resource, info }: Call,
   { metadata }: KubeObject,
@@ -44,7 +44,7 @@ export function refuseDeletionMarks(
   if (problems.length > 0) throw errors.invalid(resource, info.name, problems);
 }
 
-/** Why an object with this uid cannot be created: its writer meant one that is gone. */
+/** The message for creating an object with a uid, which means that the client was updating an object that has since been deleted. */
 export function noSuchUid(uid: string): string {
   return `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
 }

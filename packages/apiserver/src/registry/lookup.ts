@@ -5,8 +5,8 @@ import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { Objects } from './objects.ts';
 
 /**
- * Reads by the server itself, in admission, authorizers and allocators. They use the cache; `fresh` is for decisions in which an outdated
- * state would wrongly refuse a request.
+ * Reads by the server itself, for admission, authorizers and allocators. They use the cache. Use `fresh` where stale data could wrongly
+ * reject a request.
  */
 export class Lookup {
   readonly #objects: Objects;
@@ -49,7 +49,7 @@ export class Lookup {
 
 type BuiltIn = Pick<ResourceType, 'group' | 'version' | 'resource'>;
 
-/** The served resource of a built-in type. Admission asks for it many times in each request. */
+/** The served resource of a built-in type. It is cached, because admission looks it up many times in each request. */
 export const served = oncePer(
   (type: BuiltIn): ServedResource =>
     must(findResource(type.group, type.version, type.resource), type.resource),

@@ -17,7 +17,7 @@ import {
 } from '../store/store.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 
-/** The result of an update's decision, based on the present state. */
+/** The change that an update makes, decided from the object's current state. */
 export type Change =
   /** If the object has no managed fields, the existing ones are kept. */
   | { readonly type: 'put'; readonly object: KubeObject; readonly with?: RelatedKeys | undefined }
@@ -43,7 +43,7 @@ export interface Amendment {
   readonly value: Uint8Array;
 }
 
-/** An amended key was changed meanwhile, so the request has to be decided again. */
+/** An amended key was changed concurrently, so the write must be recomputed. */
 export class AmendmentConflictError extends Error {}
 
 /** Combines both into one transaction. */
@@ -83,7 +83,7 @@ export interface ObjectsDeps {
  * The objects of every stored resource: reads from the watch cache, conditional writes to the store.
  * Invariants
  *   A1 a write names the version that it replaces, so no update is lost
- *   REG-1  a request is never refused because of an outdated cache: the state is read again from the store
+ *   REG-1  a request is never rejected because of an outdated cache: the state is read again from the store
  *          first
  */
 export class Objects {
@@ -233,9 +233,9 @@ export class Objects {
   }
 
   /**
-   * Reads the object, lets `decide` determine the change, and writes it on condition that there was no other write; otherwise it starts
-   * again. `decide` may run several times, and gets undefined if the object does not exist. An error that it throws only counts if the
-   * state was read from the store.
+   * Reads the object, calls `decide` to get the change, and writes it only if the object has not changed in between; otherwise it retries.
+   * So `decide` may run several times. It gets undefined if the object does not exist. If it throws for a cached state, the object is read
+   * from etcd before the error is passed on.
    */
   update(resource: ServedResource, key: string, decide: Decide): Promise<Changed> {
     return this.updateFor({}, resource, key, decide);
@@ -256,8 +256,8 @@ export class Objects {
         const cached = current;
         current = await this.#read(resource, key);
         isFresh = true;
-        // Deciding again about the same state would only ask webhooks a second time. But only the store knows that an object is written
-        // in an old form, in which case an update that changes nothing stores it again.
+        // Skip `decide` if the state is the same, to avoid calling webhooks twice. The exception is an object stored in an outdated form,
+        // which only a read from etcd reveals: even a no-op update rewrites it.
         const isSame = current?.revision === cached?.revision;
         if (!isSame || (current !== undefined && isOutdated(current))) continue;
       }
@@ -287,7 +287,7 @@ export class Objects {
     try {
       return await decide(current && (await viewOf(resource, current)));
     } catch (error) {
-      // REG-1: a refusal based on the cache may be outdated.
+      // REG-1: a rejection based on the cache may be stale.
       if (isFresh || error instanceof StoreError || isSettled(error)) throw error;
       return new Refusal(error);
     }
@@ -333,7 +333,7 @@ export class Objects {
     };
   }
 
-  /** The entry of a successful write. The cache has it already if the store's event was quicker than its reply. */
+  /** The entry of a successful write. The cache already has it if etcd's watch event arrived before the reply. */
   #written(
     resource: ServedResource,
     key: string,
@@ -387,7 +387,7 @@ async function viewOf(resource: ServedResource, current: CacheEntry): Promise<Ca
 
 const OUTDATED = new WeakSet<CacheEntry>();
 
-/** Whether the stored bytes differ from what would be written today, so that even an update without changes is written. */
+/** Whether the object is stored in an outdated form, so that even a no-op update must rewrite it. */
 export function isOutdated(entry: CacheEntry): boolean {
   return OUTDATED.has(entry);
 }
@@ -404,7 +404,7 @@ class Refusal {
 
 const SETTLED = new WeakSet<object>();
 
-/** Marks an error that no newer state can make wrong, so that REG-1 requires no second read. */
+/** Marks an error that a newer state cannot change, so that REG-1 needs no second read. */
 export function settled<E extends Error>(refusal: E): E {
   SETTLED.add(refusal);
   return refusal;

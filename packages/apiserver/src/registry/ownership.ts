@@ -27,9 +27,9 @@ export function trackingOf(call: Call, clock: Clock): Omit<ApplyOptions, 'force'
 }
 
 /**
- * The managed fields after an update from `current` to `object`, before admission and strategies. `sent` is what the client has sent: a
- * valid list is the new base (by which kubectl converts an object to server-side apply), an empty one resets them, and anything else is
- * ignored. Undefined means no change.
+ * Returns the managed fields after an update from `current` to `object`, before admission and strategies, or undefined if they are
+ * unchanged. `sent` is the client's own list. A valid list becomes the new base, which is how kubectl migrates to server-side apply. An
+ * empty list resets the managed fields, and anything else is ignored.
  */
 export function ownersAfterUpdate(
   resource: ServedResource,

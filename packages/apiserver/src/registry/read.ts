@@ -21,7 +21,7 @@ export async function getObject(call: Call, objects: Objects): Promise<CacheEntr
   throw errors.notFound(call.resource, call.info.name);
 }
 
-/** A value that cannot be decrypted is neither missing nor empty. Throws ApiError 500. */
+/** Throws ApiError 500 for a value that cannot be decrypted, so that it is not mistaken for a missing or empty one. */
 export function refuseUnreadable(reason: string | undefined): void {
   if (reason !== undefined) throw errors.internalError(reason);
 }
@@ -112,8 +112,8 @@ function page(found: readonly CacheEntry[], { options, selection, revision, sinc
 }
 
 /**
- * A page of exactly one revision. Mostly the resource has not changed since, and the cache can be used. Otherwise it is read from the
- * store, which has the revision until it is compacted.
+ * Reads a page at an exact revision. Usually the resource has not changed since then, and the cache can be used. Otherwise the page is read
+ * from etcd, which keeps the revision until it is compacted.
  */
 async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Outcome> {
   const { selection, options, revision, start } = at;
@@ -157,7 +157,7 @@ function expiredToken(start: string): Error {
   return errors.expired(CONTINUE_EXPIRED, encodeContinue({ revision: NEWEST_REVISION, start }));
 }
 
-/** Upstream's text, which clients show to people. */
+/** Upstream's message, which clients show to users. */
 const CONTINUE_EXPIRED = [
   'The provided continue parameter is too old to display a consistent list result.',
   'You can start a new list without the continue parameter, or use the continue token in this response to',

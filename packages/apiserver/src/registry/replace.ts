@@ -45,7 +45,7 @@ export async function replace(
       : undefined;
   const dryRun = isDryRun(call.query.getAll('dryRun'));
   let asked: KubeObject | undefined;
-  /** The object to answer with if it is not stored. */
+  /** The object to respond with if nothing is stored. */
   let answer: CacheEntry | undefined;
   const changed = await withAllocation(
     allocator,
@@ -65,8 +65,8 @@ export async function replace(
           tracking,
         });
         if (dryRun && change.type === 'put') await registry.objects.checkClaims(change.with);
-        // A dry run ends with the object that would have been stored, and an update that removes the last finalizer with the object
-        // without it: clients continue with the answer.
+        // Clients continue to work with the response. So a dry run returns the object that would have been stored, and an update that
+        // removes the last finalizer returns the object without that finalizer.
         if (change.type === 'delete') answer = unstored(object, current);
         else answer = dryRun && change.type === 'put' ? unstored(change.object, current) : undefined;
         if (!dryRun) return change;
@@ -130,7 +130,7 @@ function releaseOf(call: Call, registry: Registry, object: KubeObject): RelatedK
   return registry.allocators.find((candidate) => candidate.handles(call.resource))?.release(object);
 }
 
-/** The version comes first: what else differs may be the fault of an outdated client, which has to try again. */
+/** Checks the resourceVersion first, because a client with a stale object must get a Conflict and retry, whatever else differs. */
 function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry): void {
   const { resource, info } = call;
   const { resourceVersion, uid } = object.metadata;
@@ -143,7 +143,7 @@ function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry)
     // Versions only increase, so one that is older than the cache's is certainly outdated.
     throw Number(resourceVersion) < current.revision ? settled(refusal) : refusal;
   }
-  // Upstream answers 422 to a patch. Here it is a conflict too, so that a writer learns that another object has the name now.
+  // Upstream returns 422 for a patch. Here it is a Conflict too, which tells the client that the name now belongs to another object.
   if (uid && uid !== current.object.metadata.uid) {
     const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.object.metadata.uid}`;
     throw errors.conflict(resource, info.name, why);

@@ -10,14 +10,17 @@ import type { ServedResource } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { WatchFilter } from '../cache/watcher.ts';
 
-/** Index of pods by `spec.nodeName`, so that a kubelet's list need not check all pods, nor a pod's change the watches of all kubelets. */
+/**
+ * Indexes pods by `spec.nodeName`, so that a kubelet's list does not scan all pods, and a pod's change is not offered to every kubelet's
+ * watch.
+ */
 export const BY_NODE = 'spec.nodeName';
 
 /** The objects to which a list, watch or deletecollection applies. */
 export interface Selection extends WatchFilter {
   /** Whether labels or fields restrict the selection in addition to the key. */
   readonly isNarrowed: boolean;
-  /** The rest of the selection if it names fields of a custom resource, which only the requested version is sure to have. */
+  /** The part of the selection that uses a custom resource's fields. It must be evaluated on the requested version. */
   readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Harness } from '../testing/harness.ts';
 
-test('REG-1 what the cache does not show yet is read from the store before a request is refused', async () => {
+test('REG-1 the server reads from etcd before rejecting a request because of a stale cache', async () => {
   const api = await Harness.start();
   const path = '/api/v1/namespaces/default/configmaps';
   api.store.holdBack(true);

@@ -29,7 +29,7 @@ export function checkWriteOptions(
 
 function patchProblems(query: URLSearchParams, contentType: string | undefined): FieldError[] {
   const isApply = (contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() === APPLY_TYPE;
-  // The name has to be the same the next time, which a default could not guarantee.
+  // The manager's name must be the same in the next apply, which a default cannot guarantee.
   if (isApply)
     return query.get('fieldManager') ? [] : [required('fieldManager', 'is required for apply patch')];
   return query.has('force') ? [forbidden('force', 'may not be specified for non-apply patch')] : [];

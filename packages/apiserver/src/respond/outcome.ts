@@ -142,7 +142,7 @@ function listBytes(
   return bodyOfParts(parts);
 }
 
-/** As in upstream, only custom resources name their kind in a list. Kubelab's own components get it with every object. */
+/** As in upstream, only custom resources include their kind in list items. kubelab's own components always get it. */
 function hasTypedItems({ resource, omitsManagedFields }: Projection): boolean {
   return omitsManagedFields || resource.rules.isCustom === true;
 }
@@ -196,7 +196,7 @@ async function text(
 ): Promise<ApiResponse> {
   if (output.format === 'yaml') {
     const { stringify } = await import('yaml');
-    // Kubernetes' clients read YAML 1.1, in which a bare `yes` is no text.
+    // Kubernetes clients read YAML 1.1, in which an unquoted `yes` is a boolean.
     return body(code, 'application/yaml', Buffer.from(stringify(object, { compat: 'yaml-1.1' })), warnings);
   }
   if (output.format === 'protobuf') return asProtobuf(jsonBody(code, object, { warnings }));

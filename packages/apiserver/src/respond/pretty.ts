@@ -4,10 +4,10 @@ import { wholeBody } from '../core/large-body.ts';
 const PEOPLE = ['curl', 'Wget', 'Mozilla/5.0'];
 
 /**
- * Indents JSON with `pretty=true`, and for clients that show it to people unless they set `pretty=false`. That includes errors, but not
- * schemas, which are only for programs.
+ * Indents JSON if `pretty=true` is set, and by default for clients that show it to people, such as curl and browsers. This includes errors,
+ * but not OpenAPI documents.
  */
-export function prettyWhereWanted(request: ApiRequest, response: ApiResponse): ApiResponse {
+export function prettyIfWanted(request: ApiRequest, response: ApiResponse): ApiResponse {
   if (response.kind !== 'body' || response.body.length === 0 || !wantsPretty(request)) return response;
   if (response.headers['content-type']?.startsWith('application/json') !== true) return response;
   const object: unknown = JSON.parse(Buffer.from(wholeBody(response.body)).toString('utf8'));

@@ -30,7 +30,7 @@ export function protobufEntry(entry: CacheEntry, projection: Projection): Buffer
   return protobufBody(typeOf(projection), messageOfItem(itemOf(entry, projection)));
 }
 
-/** Like that of JSON, the body is assembled from the bytes of its objects. */
+/** As with JSON, the body is assembled from each object's encoded bytes. */
 export async function protobufList(
   entries: readonly CacheEntry[],
   meta: ListMeta,

@@ -12,7 +12,7 @@ export const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 type Bookmark = Extract<OutEvent, { type: 'BOOKMARK' }>;
 type Change = Exclude<OutEvent, { type: 'ERROR' }>;
 
-/** The frames of each event by their form. An event is shared by all watches that see it, and is gone when the last one has sent it. */
+/** Caches each event's encoded frames by format. An event is shared by all watches that see it, and is freed once they have all sent it. */
 const frames = new WeakMap<OutEvent, Map<string, Uint8Array>>();
 
 /** Creates the encoder for a watch. Errors are a Status, whatever the format of the objects. */

@@ -18,7 +18,7 @@ const service = (name: string, spec: object = {}) => ({
   spec: { ports: [{ port: 80 }], ...spec },
 });
 
-test('a Service gets an address of the range, its families, and loses it with its end', async () => {
+test('a Service gets a cluster IP from the range and its IP families, and deleting it releases the IP', async () => {
   const made = await api.make(PATH, service('a'));
   assert.match(made.spec.clusterIP, /^10\.96\.0\.\d+$/);
   assert.deepEqual(
@@ -35,7 +35,7 @@ test('a Service gets an address of the range, its families, and loses it with it
   );
 });
 
-test('an IPAddress comes and goes with the address of a Service, and one made by hand keeps it from being given', async () => {
+test("an IPAddress is created and deleted with a Service's IP, and a manually created one reserves its address", async () => {
   const path = '/apis/networking.k8s.io/v1/ipaddresses';
   const made = await api.make(PATH, service('addressed'));
   const address = made.spec.clusterIP as string;
@@ -52,7 +52,7 @@ test('an IPAddress comes and goes with the address of a Service, and one made by
   await api.ask(`DELETE ${path}/${address}`);
 });
 
-test('a deleted IPAddress of a Service comes back', async () => {
+test("a Service's IPAddress is recreated if it is deleted", async () => {
   const path = '/apis/networking.k8s.io/v1/ipaddresses';
   const { spec } = await api.make(PATH, service('kept'));
   assert.equal((await api.ask(`DELETE ${path}/${spec.clusterIP}`)).code, 200);
@@ -62,8 +62,8 @@ test('a deleted IPAddress of a Service comes back', async () => {
   await api.ask(`DELETE ${PATH}/kept`);
 });
 
-test('SVC-1 two servers that give addresses at once never give the same', async () => {
-  // Both have the same seed and choose the same candidates, so only the store can distinguish them.
+test('SVC-1 two servers that allocate concurrently never assign the same address', async () => {
+  // Both servers have the same seed and pick the same candidates, so only etcd's transaction can keep them apart.
   const one = await Harness.start({ store: api.store, random: seededRandom(7) });
   const two = await Harness.start({ store: api.store, random: seededRandom(7) });
   const made = await Promise.all(
@@ -74,7 +74,7 @@ test('SVC-1 two servers that give addresses at once never give the same', async 
   await Promise.all([one.stop(), two.stop()]);
 });
 
-test('headless and ExternalName Services take no address', async () => {
+test('headless and ExternalName Services get no cluster IP', async () => {
   const headless = await api.make(PATH, service('headless', { clusterIP: 'None' }));
   assert.deepEqual(headless.spec.clusterIPs, ['None']);
   const external = await api.make(
@@ -84,7 +84,7 @@ test('headless and ExternalName Services take no address', async () => {
   assert.equal(external.spec.clusterIP, undefined);
 });
 
-test('node ports come from the range, run out, and are given back', async () => {
+test('node ports are allocated from the range until it is exhausted, and are released again', async () => {
   const names = Array.from({ length: 10 }, (_, i) => `np-${i}`);
   const ports = new Set<number>();
   for (const name of names)
@@ -112,8 +112,8 @@ test('node ports come from the range, run out, and are given back', async () => 
   assert.match((await api.ask(`POST ${PATH}`, { body: outside })).json.message, /valid ports is 30000-30009/);
 });
 
-test('a dry run takes nothing, but says what is taken', async () => {
-  // An address of the lower part, which is never chosen at random. The Services above have others.
+test('a dry run allocates nothing, but reports addresses that are already allocated', async () => {
+  // An address in the static band, which is not picked at random, so the Services above cannot have it.
   const clusterIP = '10.96.0.9';
   const { json } = await api.ask(`POST ${PATH}?dryRun=All`, { body: service('dry', { clusterIP }) });
   assert.equal(json.spec.clusterIP, clusterIP);
@@ -122,7 +122,7 @@ test('a dry run takes nothing, but says what is taken', async () => {
   assert.match(late.json.message, /provided IP is already allocated/);
 });
 
-test('a range gives its upper part first, then the rest, never its ends', () => {
+test('a range allocates its upper band first, then the rest, and never its first or last address', () => {
   const range = new IpRange('192.168.0.0/27');
   const taken = new Set<string>();
   for (let i = 0; i < 30; i++)

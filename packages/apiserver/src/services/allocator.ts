@@ -180,7 +180,7 @@ export function claimValue({ metadata: { namespace, name, uid } }: Service): Buf
   return Buffer.from(JSON.stringify({ service: `${namespace}/${name}`, uid }));
 }
 
-/** One key for an address, however it was written. */
+/** Returns the same key for every spelling of an address. */
 function ipKey(address: string): string {
   const ip = parseIp(address);
   return IP_KEYS + (ip === undefined ? address : formatIp(ip));

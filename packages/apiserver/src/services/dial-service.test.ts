@@ -8,7 +8,7 @@ import { realRandom } from '@kubelab/component-base';
 import { Harness, pod } from '../testing/harness.ts';
 import { dialEndpoint, serviceEndpoint } from './dial-service.ts';
 
-test('a Service leads to a ready endpoint: straight where there is a route, else through its pod’s node', async (t) => {
+test("a Service is dialled at a ready endpoint, directly if there is a route and otherwise through the pod's node", async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const server = createServer((socket) => socket.end('straight'));
@@ -47,7 +47,7 @@ test('a Service leads to a ready endpoint: straight where there is a route, else
   assert.deepEqual(asked, [`web-0:${port}`]);
 });
 
-test('a connection outlives the time limit that was set for making it', async (t) => {
+test('an established connection stays open after its connect timeout', async (t) => {
   const server = createServer((socket) => socket.pipe(socket));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());

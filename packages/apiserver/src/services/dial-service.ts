@@ -16,7 +16,7 @@ import type { Lookup } from '../registry/lookup.ts';
 export interface ServiceEndpoint {
   readonly host: string;
   readonly port: number;
-  /** The pod of the endpoint, if it is one. */
+  /** The endpoint's pod, if it has one. */
   readonly pod?: DeepReadonly<Pod> | undefined;
 }
 

@@ -9,14 +9,14 @@ const service = (name: string, spec: object = {}) => ({
 });
 const merge = 'application/merge-patch+json';
 
-suite('Services with addresses of two families', () => {
+suite('dual-stack Services', () => {
   let api: Harness;
   before(async () => {
     api = await Harness.start({ flags: { 'service-cluster-ip-range': '10.96.0.0/24,fd00:10:96::/112' } });
   });
   after(() => api.stop());
 
-  test('one family by default, two when they are preferred or required, in the order that was asked for', async () => {
+  test('a Service gets one family by default, or two in the requested order if dual-stack is preferred or required', async () => {
     const plain = await api.make(PATH, service('plain'));
     assert.deepEqual([plain.spec.ipFamilies, plain.spec.ipFamilyPolicy], [['IPv4'], 'SingleStack']);
     const both = await api.make(PATH, service('both', { ipFamilyPolicy: 'PreferDualStack' }));
@@ -32,7 +32,7 @@ suite('Services with addresses of two families', () => {
     assert.match(taken.json.message, /provided IP is already allocated/);
   });
 
-  test('a Service gains a second address and gives it back, and the IPAddress objects follow', async () => {
+  test('a secondary IP can be added and removed, and the IPAddress objects are updated', async () => {
     const made = await api.make(PATH, service('changing'));
     const change = (spec: object) => api.ask(`PATCH ${PATH}/changing`, { body: { spec }, type: merge });
     const { json: wide } = await change({ ipFamilyPolicy: 'PreferDualStack' });
@@ -52,7 +52,7 @@ suite('Services with addresses of two families', () => {
     assert.equal((await api.ask(`GET ${object}`)).code, 404);
   });
 
-  test('headless Services have families and no address', async () => {
+  test('headless Services have IP families but no cluster IP', async () => {
     const headless = { clusterIP: 'None' };
     const plain = await api.make(PATH, service('headless', headless));
     assert.deepEqual([plain.spec.clusterIPs, plain.spec.ipFamilies], [['None'], ['IPv4']]);
@@ -63,7 +63,7 @@ suite('Services with addresses of two families', () => {
     );
   });
 
-  test('what contradicts itself is refused by the field that does', async () => {
+  test('inconsistent IP family settings are rejected with a field error', async () => {
     const cases: [object, RegExp][] = [
       [
         { ipFamilies: ['IPv4', 'IPv6'], ipFamilyPolicy: 'SingleStack' },
@@ -83,7 +83,7 @@ suite('Services with addresses of two families', () => {
   });
 });
 
-test('a further ServiceCIDR gives addresses as soon as it is ready', async (t) => {
+test('an additional ServiceCIDR is used as soon as it is ready', async (t) => {
   const api = await Harness.start({ flags: { 'service-cluster-ip-range': '10.96.0.0/29' } });
   t.after(() => api.stop());
   const names = ['a', 'b', 'c', 'd', 'e', 'f'];
@@ -105,7 +105,7 @@ test('a further ServiceCIDR gives addresses as soon as it is ready', async (t) =
   const status = { conditions: [condition] };
   const { json: ready } = await api.ask(`PATCH ${path}/more/status`, { body: { status }, type: merge });
   assert.equal(ready.status.conditions[0].status, 'True');
-  // Reading catches up with the store.
+  // A linearizable read makes the cache catch up.
   await api.ask(`GET ${path}`);
   const made = await api.make(PATH, service('roomy'));
   assert.match(made.spec.clusterIP, /^10\.97\.0\./);

@@ -4,8 +4,8 @@ import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 const HEADLESS = 'None';
 
 /**
- * Fills in a Service's address families by what it asks for, what it had and what the cluster has; the first of `families` is the
- * cluster's default. Returns what was asked for and cannot be had (upstream: `initIPFamilyFields`).
+ * Fills in a Service's IP families from its spec, its previous version and the cluster's families. The first of `families` is the cluster's
+ * default. Returns errors for requests that cannot be met (upstream: `initIPFamilyFields`).
  */
 export function settleFamilies(
   service: Service,
@@ -51,7 +51,7 @@ export function settleFamilies(
   return [];
 }
 
-/** A Service that prefers two families keeps its families when the cluster's change later, until it is updated. */
+/** A PreferDualStack Service keeps its families if the cluster's families change, until the Service itself is changed. */
 function isPreferenceKept({ spec }: Service, old: Service | undefined): boolean {
   return (
     old !== undefined &&
@@ -63,7 +63,7 @@ function isPreferenceKept({ spec }: Service, old: Service | undefined): boolean 
   );
 }
 
-/** `SingleStack` gives the second address and family back; nothing else may. */
+/** Changing to `SingleStack` releases the secondary IP and family. No other change may remove them. */
 function settleReduction({ spec }: Service, { spec: old }: Service): FieldError[] {
   if (spec.ipFamilyPolicy === 'SingleStack') {
     if (semanticEqual(old.clusterIPs, spec.clusterIPs)) spec.clusterIPs = spec.clusterIPs?.slice(0, 1);

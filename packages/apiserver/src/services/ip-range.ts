@@ -11,7 +11,7 @@ import {
 } from '@kubelab/component-base/ip';
 import { firstFree } from './port-range.ts';
 
-/** Of a larger network only so many addresses are given out by chance; the others can be asked for. */
+/** In a larger network, only this many addresses are allocated at random. The others can be requested explicitly. */
 const PICKED_MAX = 2 ** 31;
 const SMALLEST_BITS = 3;
 const LARGEST_BITS: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64 };
@@ -28,7 +28,7 @@ export class IpRange {
     const hostBits = network === undefined ? 0 : (network.family === 'IPv4' ? 32 : 128) - network.prefixBits;
     if (network === undefined || hostBits < SMALLEST_BITS || hostBits > LARGEST_BITS[network.family])
       throw new UsageError(
-        `a range of Service addresses is an IPv4 CIDR of /8 to /29 or an IPv6 CIDR of /64 to /125: ${cidr}`,
+        `the Service IP range must be an IPv4 CIDR of /8 to /29 or an IPv6 CIDR of /64 to /125: ${cidr}`,
       );
     this.family = network.family;
     this.#network = network;

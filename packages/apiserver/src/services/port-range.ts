@@ -1,6 +1,6 @@
 import { type Random, UsageError } from '@kubelab/component-base';
 
-/** `30000-32767` */
+/** A range of node ports, such as `30000-32767`. */
 export class PortRange {
   readonly from: number;
   readonly to: number;
@@ -27,7 +27,7 @@ export class PortRange {
   }
 }
 
-/** The first of `count` candidates that is not taken, from a random one on. */
+/** Returns the first free one of `count` candidates, starting at a random position. */
 export function firstFree<T>(
   count: number,
   at: (index: number) => T,

@@ -5,8 +5,8 @@ import { prefixEnd, type Store } from '../store/store.ts';
 import { claimsOf, claimValue, IP_KEYS, PORT_KEYS } from './allocator.ts';
 
 /**
- * Restores SVC-1 in a store that Kubernetes' own API server has used, which knows nothing of the keys for addresses and ports: missing
- * ones are created, and those without a Service are deleted. A key or Service that changes meanwhile is left alone.
+ * Restores SVC-1 in an etcd that upstream's API server has used, because upstream does not write kubelab's keys for IPs and ports. Missing
+ * keys are created, and those without a Service are deleted. A key or Service that changes concurrently is skipped.
  */
 export async function repairClaims(store: Store, objects: Objects): Promise<void> {
   const ranges = await Promise.all(

@@ -11,8 +11,8 @@ const PAUSE_MS = 500;
 const UNOWNED_MS = 60_000;
 
 /**
- * Keeps the IPAddress objects consistent with the Services: deleted ones are created again, older Services get theirs, and those without a
- * Service are deleted. Every API server does this, and the first write wins.
+ * Keeps IPAddress objects consistent with Services: it creates missing ones, and deletes those without a Service. Every API server does
+ * this, and the first write wins.
  */
 export class IpAddressRepair {
   readonly #objects: Objects;
@@ -59,7 +59,7 @@ export class IpAddressRepair {
     }
   }
 
-  /** False if there are addresses without a Service that are still too young to be deleted. */
+  /** Returns false if some addresses have no Service but are too new to be deleted. */
   async #pass(): Promise<boolean> {
     const { clock, random } = this.#objects;
     const resource = served(IPAddress);

@@ -16,7 +16,7 @@ const DIAL_TIMEOUT_MS = 10_000;
 
 type Connected = (error: Error | null, stream: Duplex) => void;
 
-/** An agent for TLS connections to a URL, trusted by the rules of Go's verifier. */
+/** An agent for TLS connections to a URL, which verifies certificates the way Go does. */
 export class TrustingAgent extends Agent {
   readonly #clock: Clock;
 

@@ -9,7 +9,7 @@ import { IpRange } from './ip-range.ts';
  * ready and not being deleted.
  */
 export class ServiceRanges {
-  /** The first one is the default of Services. */
+  /** The first one is the default for Services. */
   readonly own: readonly IpRange[];
   readonly #lookup: Lookup;
 
@@ -57,7 +57,7 @@ export class ServiceRanges {
   }
 }
 
-/** Objects of the cache never change. Ranges that are too large or too small to give addresses are left out. */
+/** Cached objects never change, so the result is memoized. Ranges that are too large or too small to allocate from are skipped. */
 const rangesOf = oncePer(({ spec }: ServiceCIDR) =>
   (spec?.cidrs ?? []).flatMap((cidr) => attempt(() => new IpRange(cidr)) ?? []),
 );

@@ -7,7 +7,7 @@ import { connectTrusted } from './trust.ts';
 
 const DAY_MS = 86_400_000;
 
-suite('trust in webhooks and aggregated servers', () => {
+suite('certificate verification for webhooks and aggregated servers', () => {
   let ca: KeyPair;
   let other: KeyPair;
   before(async () => {
@@ -35,7 +35,7 @@ suite('trust in webhooks and aggregated servers', () => {
     }
   }
 
-  test('an authority’s certificate may have the subject of the certificates that it issues', async () => {
+  test('a CA may have the same subject as the certificates that it issues', async () => {
     const pair = await issue('guard', ['guard.ops.svc']);
     assert.equal(await verdict(pair, ca.cert), 'trusted');
     assert.equal(await verdict(pair, `${other.cert}${ca.cert}`), 'trusted');
@@ -47,7 +47,7 @@ suite('trust in webhooks and aggregated servers', () => {
     );
   });
 
-  test('every certificate of the bundle is an anchor, also one that is not self-signed', async () => {
+  test('every certificate in the bundle is a trust anchor, even if it is not self-signed', async () => {
     const pair = await issue('server', ['guard.ops.svc']);
     assert.equal(await verdict(pair, pair.cert), 'trusted');
     assert.match(await verdict(pair, other.cert), /^UNABLE_TO_/);

@@ -1,9 +1,9 @@
 /**
- * TLS to webhooks and aggregated API servers, trusted by the rules of Go's verifier, because their certificates are made for it. OpenSSL,
- * which Node uses, differs:
- * - It demands a chain up to a self-signed root. In Go any certificate of the bundle is enough, such as an intermediate authority's.
- * - It regards a certificate as self-signed if subject and issuer are equal, which is also true if neither has a name.
- * - It accepts the common name of a certificate without subjectAltName, which Go refuses.
+ * TLS connections to webhooks and aggregated API servers. Certificates are verified the way Go does it, because they were made for Go
+ * clients. OpenSSL, which Node uses, differs in three ways:
+ * - It requires a chain up to a self-signed root. Go accepts any certificate in the bundle, such as an intermediate CA.
+ * - It regards a certificate as self-signed if subject and issuer are equal, even if both are empty.
+ * - It accepts the common name of a certificate without subjectAltName, which Go rejects.
  */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -47,15 +47,15 @@ export function connectTrusted(options: ConnectionOptions, nowMs: () => number):
 function refusal(socket: TLSSocket, options: ConnectionOptions, nowMs: number): Error | undefined {
   const { authorized, authorizationError: code } = socket;
   const failed = authorized ? undefined : String(code);
-  // Node finds the certificate once only, in some versions.
+  // Some versions of Node only return the certificate on the first call.
   const peer = socket.getPeerX509Certificate();
-  const untrusted = failed === SELF_SIGNED ? namesakeFailure(peer, options.ca, nowMs) : failed;
+  const untrusted = failed === SELF_SIGNED ? sameSubjectFailure(peer, options.ca, nowMs) : failed;
   if (untrusted !== undefined) return Object.assign(new Error(untrusted), { code: untrusted });
   return identityError(options.servername || options.host || '', peer?.toLegacyObject());
 }
 
-/** Checks a certificate that has the subject of its authority, which OpenSSL therefore regards as self-signed. */
-function namesakeFailure(
+/** Checks a certificate that has the same subject as its CA, which OpenSSL mistakes for self-signed. */
+function sameSubjectFailure(
   peer: X509Certificate | undefined,
   ca: ConnectionOptions['ca'],
   nowMs: number,

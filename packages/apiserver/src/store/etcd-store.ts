@@ -118,7 +118,7 @@ function requestOp(op: StoreOp) {
   return { requestPut: { key, value: op.value, lease: op.lease === undefined ? 0 : leaseNumber(op.lease) } };
 }
 
-/** Ids may be any 64-bit number, and are a number if that is exact. */
+/** A lease ID can be any 64-bit integer. Returns a number if that is exact, and a bigint otherwise. */
 function leaseNumber(id: LeaseId): number | bigint {
   const number = Number(id);
   return Number.isSafeInteger(number) ? number : BigInt(id);

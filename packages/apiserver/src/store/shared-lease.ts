@@ -3,7 +3,7 @@ import type { LeaseId, Store } from './store.ts';
 
 const REUSE_MS = 60_000;
 
-/** Leases for objects that expire. Objects that are written within a minute share one lease, whose time is longer by that minute. */
+/** Leases for objects that expire. Objects written within the same minute share one lease, whose TTL is extended by a minute. */
 export class SharedLease {
   readonly #store: Store;
   readonly #clock: Clock;

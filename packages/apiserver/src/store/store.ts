@@ -8,7 +8,7 @@ export interface Store {
   /** Calls the handlers in order of revision, and continues after lost connections. */
   watch(request: StoreWatchRequest, handlers: StoreWatchHandlers): StoreWatch;
   close(): void;
-  /** False while a plugin that manages the keys of encrypted values fails. */
+  /** False while a KMS plugin is unavailable. */
   readonly hasKeys?: boolean;
 }
 
@@ -20,7 +20,7 @@ export interface KeyValue {
   readonly modRevision: number;
   /** The reason why the value cannot be read, if its encryption key is missing or wrong. `value` is empty then. */
   readonly unreadable?: string;
-  /** True if the value is not encrypted with the present key, and so should be written again. */
+  /** True if the value is not encrypted with the current key, and so should be written again. */
   readonly isOutdated?: boolean;
 }
 
@@ -34,7 +34,7 @@ export interface RangeRequest {
 }
 
 export interface RangeResult {
-  /** The revision of the store at the time of the answer. */
+  /** The revision of the store at the time of the response. */
   readonly revision: number;
   readonly kvs: readonly KeyValue[];
   /** Number of all keys in the range, regardless of the limit. */
@@ -88,7 +88,7 @@ export interface StoreWatchHandlers {
   onProgress(revision: number): void;
   /** The watch has reached a member of the store, for the first time or again. That member is at `revision`. */
   onConnected?(revision: number): void;
-  /** The watch cannot continue, because its start was compacted or it was refused. */
+  /** The watch cannot continue, because its start was compacted or it was rejected. */
   onClosed(reason: 'compacted' | 'failed', error?: Error): void;
 }
 
@@ -98,7 +98,7 @@ export interface StoreWatch {
   close(): void;
 }
 
-/** The reason of a failed call: `unavailable` had certainly no effect, `unknown` may have had one. */
+/** A failed call. With the reason `unavailable` it certainly had no effect; with `unknown` it may have had one. */
 export class StoreError extends Error {
   readonly kind: 'unavailable' | 'unknown' | 'compacted' | 'future-revision' | 'refused';
   constructor(kind: StoreError['kind'], message: string, options?: ErrorOptions) {

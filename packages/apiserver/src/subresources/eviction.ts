@@ -55,7 +55,7 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
     if (budget !== undefined) {
       const mayGoUnready = !isPodReady(pod) && unreadyMayGo(budget);
       if (!mayGoUnready) await spend(budget, pod, registry, isDry);
-      // If the pod has become ready since the check, its deletion would have required the budget.
+      // If the pod became ready after the check, deleting it would have needed the budget.
       else
         options.preconditions = { ...options.preconditions, resourceVersion: pod.metadata.resourceVersion };
     }
@@ -78,12 +78,12 @@ async function deletePod(
   };
   try {
     const marked = isDry ? { ...options, dryRun: ['All'] } : await markDisrupted(call, registry, options);
-    // As in upstream, admission judges the eviction only, and not also the deletion.
+    // As in upstream, admission only runs for the eviction, and not again for the deletion.
     const admitted = { ...registry, admission: new Admission([]) };
     await deleteByKey(asDelete, admitted, keyOfCall(call), marked);
   } catch (error) {
     if (isStatus(error, 'Conflict'))
-      throw errors.tooManyRequests('Cannot evict pod as it changed meanwhile.', RETRY_SECONDS);
+      throw errors.tooManyRequests('Cannot evict pod as it was modified concurrently.', RETRY_SECONDS);
     throw error;
   }
 }
@@ -95,7 +95,9 @@ const EVICTED = {
   message: 'Eviction API: evicting',
 };
 
-/** Sets the condition by which a Job tells an eviction from a failure. Returns the options for deleting the pod as it is then. */
+/**
+ * Sets the DisruptionTarget condition, which lets a Job tell an eviction from a failure. Returns the options for deleting the updated pod.
+ */
 async function markDisrupted(
   call: Call,
   { objects }: Registry,
@@ -115,7 +117,7 @@ async function markDisrupted(
   return { ...options, preconditions: { ...preconditions, resourceVersion: String(entry.revision) } };
 }
 
-/** Whether the pod does not count for any budget: it has ended, not started, or is being deleted. */
+/** Whether the pod is exempt from disruption budgets: it is terminal, pending, or being deleted. */
 function isExemptFromBudgets(pod: Pod): boolean {
   return (
     isPodTerminal(pod) || pod.status?.phase === 'Pending' || pod.metadata.deletionTimestamp !== undefined
@@ -169,7 +171,7 @@ async function spend(
       const message =
         failed === undefined
           ? `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`
-          : `The disruption budget ${name} allows no eviction, because its pods could not be counted: ${failed.message}`;
+          : `The disruption budget ${name} does not allow evictions, because its pods could not be counted: ${failed.message}`;
       throw tooMany(message);
     }
     if (Object.keys(disrupted).length > DISRUPTED_PODS_MAX) {

@@ -56,7 +56,7 @@ export async function patchScale(call: Call, registry: Registry): Promise<Outcom
   });
 }
 
-/** A server-side apply of a Scale is one of the object itself that only contains its replicas. */
+/** Applying a Scale is treated as applying the parent object with only its replicas. */
 async function applyScale(call: Call, registry: Registry, patch: unknown): Promise<Outcome> {
   const { apiVersion, kind, spec } = (patch ?? {}) as Partial<Scale & KubeObject>;
   if (apiVersion !== 'autoscaling/v1' || kind !== 'Scale') {
@@ -125,7 +125,7 @@ async function rescale(
 }
 
 function scaleRulesOf({ rules, resource }: ServedResource): ScaleRules {
-  if (rules.scale === undefined) throw errors.internalError(`${resource} have no scale`);
+  if (rules.scale === undefined) throw errors.internalError(`${resource} have no scale subresource`);
   return rules.scale;
 }
 
@@ -140,7 +140,7 @@ function scaleOf(object: KubeObject, resource: ServedResource): Scale {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
-    // Upstream leaves out a 0, which scripts and policies have to expect.
+    // Upstream omits `replicas` when it is 0, and scripts and policies must see the same here.
     spec: wanted === 0 ? {} : { replicas: wanted },
     status: { replicas: found, ...(selector === '' ? {} : { selector }) },
   };

@@ -96,7 +96,7 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
 
 const KIND = { group: 'authentication.k8s.io', kind: 'TokenRequest' };
 
-/** A request may say whom it is about, but only the account of its path. */
+/** If the body has identity fields, they must match the service account in the path. */
 function checkIdentity({ info }: Call, metadata: Partial<ObjectMeta> | undefined): void {
   for (const field of ['name', 'namespace'] as const) {
     const value = metadata?.[field];

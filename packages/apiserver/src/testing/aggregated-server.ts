@@ -1,6 +1,6 @@
 /**
- * A small aggregated API server in a process of its own: `node aggregated-server.ts <folder>`. It serves flowers to users that the front
- * proxy names, and prints its port.
+ * A small aggregated API server that runs as a separate process: `node aggregated-server.ts <folder>`. It serves a `flowers` resource to
+ * users that the front proxy identifies, and prints its port.
  */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 const root = mkdtempSync(join(tmpdir(), 'kubelab-flag-files-'));
 process.once('exit', () => rmSync(root, { recursive: true, force: true }));
 
-/** The path of a new file for a flag, in a folder of its own with the files of `beside`. All are removed when the process ends. */
+/** Writes a file for a flag into a new folder, together with the files in `beside`, and returns its path. They are removed on exit. */
 export function fileWith(content: string | object, beside: Readonly<Record<string, string>> = {}): string {
   const folder = mkdtempSync(join(root, 'flag-'));
   const file = typeof content === 'string' ? content : JSON.stringify(content);

@@ -10,7 +10,7 @@ import { wholeBody } from '../core/large-body.ts';
 type Rng = (below: number) => number;
 type Fields = Record<string, unknown>;
 
-/** Requests may take this much longer, because other processes use the CPU too. */
+/** A generous limit, because other processes compete for the CPU. */
 const REQUEST_MS_MAX = 2000;
 /** Resources that make the server open connections, which tests must not do. */
 const CONNECTS = /^(apiservices|(mutating|validating)webhookconfigurations)$/;
@@ -48,7 +48,7 @@ const PATCHES = [
 const pick = <T>(random: Rng, list: readonly T[]): T => list[random(list.length)] as T;
 
 /** A valid object in which some fields, at any depth, have other values that the schema allows. */
-function nearlySound(resource: ServedResource, random: Rng): Fields {
+function nearlyValid(resource: ServedResource, random: Rng): Fields {
   const sample = SAMPLES[qualifiedResource(resource)] ?? {};
   const object = structuredClone({ metadata: { name: pick(random, NAMES) }, ...sample }) as Fields;
   for (let left = random(4); left > 0; left--) graft(object, resource.schema, random);
@@ -85,7 +85,7 @@ function requestOf(random: Rng): { readonly line: string; readonly asked: Asked 
   const subresource = pick(random, [undefined, undefined, ...resource.subresources]);
   const one = `${collection}/${pick(random, NAMES)}${subresource === undefined ? '' : `/${subresource.name}`}`;
   const schema = subresource?.schema ?? resource.schema;
-  const body = random(5) === 0 ? anyObject(schema, random, 0) : nearlySound(resource, random);
+  const body = random(5) === 0 ? anyObject(schema, random, 0) : nearlyValid(resource, random);
   switch (random(8)) {
     case 0:
       return { line: `GET ${pick(random, [collection, one])}?${pick(random, READS)}`, asked: {} };
@@ -132,14 +132,14 @@ export async function sendGenerated(options: {
       if (response.kind === 'watch') response.watcher.close('stopped');
       const answer =
         response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 600) : '';
-      const told = `request ${i}: ${line} ${JSON.stringify(asked)} → ${response.code} ${answer}`;
-      // Kubernetes refuses a new object that has a version with 500.
+      const summary = `request ${i}: ${line} ${JSON.stringify(asked)} → ${response.code} ${answer}`;
+      // Kubernetes rejects a new object that has a resourceVersion with a 500.
       const isExpected =
         [503, 504].includes(response.code) || answer.includes('resourceVersion should not be set');
-      assert.ok(response.code < 500 || isExpected, told);
+      assert.ok(response.code < 500 || isExpected, summary);
       // Some requests wait by design: for a future version, or for a default service account.
       const mayWait = response.code === 504 || answer.includes('service account');
-      assert.ok(tookMs < REQUEST_MS_MAX || mayWait, `${tookMs} ms: ${told}`);
+      assert.ok(tookMs < REQUEST_MS_MAX || mayWait, `${tookMs} ms: ${summary}`);
     }
   } finally {
     await api.stop();

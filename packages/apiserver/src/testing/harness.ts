@@ -40,7 +40,7 @@ const TEST_FLAGS: TestFlags = {
   'token-auth-file': fileWith('secret-token,static-user,1,"group-a,group-b"\n'),
   'client-ca-file': fileWith(''),
   'etcd-compaction-interval': '0',
-  // This is required, but only the member reads it.
+  // This flag is required, but only `member.ts` reads it.
   'etcd-servers': 'unused',
 };
 
@@ -136,7 +136,7 @@ export class Harness {
         authorization: asked.token === undefined ? undefined : `Bearer ${asked.token}`,
         ...asked.headers,
       },
-      // A test gives several values on several lines.
+      // Tests separate the values of a repeated header with newlines.
       valuesOf: (name) => asked.headers?.[name]?.split('\n') ?? [],
       peer: {
         address: 'test:1',
@@ -155,7 +155,7 @@ export class Harness {
     return answer.json;
   }
 
-  /** Writes directly to the store, for objects that validation refuses, such as endpoints on loopback. */
+  /** Writes directly to the store, for objects that validation rejects, such as endpoints on loopback. */
   async plant(type: ResourceType, object: object): Promise<void> {
     const resource = served(type);
     const { apiVersion, kind } = resource;
@@ -191,7 +191,7 @@ export function pod(name: string, spec: object = {}, metadata: object = {}): obj
   return { metadata: { name, ...metadata }, spec: { containers: [{ name: 'c', image: 'nginx' }], ...spec } };
 }
 
-/** The user as whom a request without a certificate is seen, or else the code of its refusal. */
+/** Returns the user that a request without a certificate is authenticated as, or the status code if it is rejected. */
 export const whoIs = async (api: Harness, asked: object) => {
   const { code, json } = await api.ask('POST /apis/authentication.k8s.io/v1/selfsubjectreviews', {
     as: null,

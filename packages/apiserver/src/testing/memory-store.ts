@@ -106,7 +106,7 @@ export class MemoryStore implements Store {
     this.#watches.clear();
   }
 
-  /** Goes back to a revision, as a store that is restored from a snapshot. Watches connect again and wait for their next revision. */
+  /** Rolls back to a revision, like an etcd that is restored from a snapshot. Watches reconnect and wait for their next revision. */
   restore(revision: number): void {
     this.#changes.length = this.#changes.findLastIndex((change) => change.revision <= revision) + 1;
     this.revision = revision;

@@ -8,13 +8,13 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 /** A running aggregated API server, and what an API server needs to send requests to it. */
 export interface AggregatedServer {
   readonly folder: string;
-  /** The identity with which API servers ask it, and the authority of that identity. */
+  /** The front proxy's client certificate that API servers present to it, and the CA of that certificate. */
   readonly frontProxy: { readonly cert: string; readonly key: string };
   readonly frontProxyCa: string;
   /** The Service and the APIService to create. */
   readonly service: object;
   readonly apiService: { readonly metadata: { readonly name: string }; readonly spec: object };
-  /** Ends the process at once. */
+  /** Kills the process. */
   kill(): void;
   stop(): Promise<void>;
 }

@@ -7,18 +7,18 @@ import type { CacheEntry } from '../cache/entry.ts';
 import type { EventSource, OutEvent } from '../cache/watcher.ts';
 import type { ApiRequest } from '../core/messages.ts';
 import type { RequestInfo } from '../core/request-info.ts';
-import { stateWords } from '../core/state-words.ts';
+import { stateSummary } from '../core/state-words.ts';
 import { textOf } from '../core/trace-note.ts';
 import type { User } from '../core/user.ts';
 import type { TraceRing } from './ring.ts';
 
 const WRITES = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 const LEFT_OUT = new Set(['coordination.k8s.io/leases', '/events', 'events.k8s.io/events']);
-/** A controller meets these whenever its cache is behind. */
-const USUAL_REFUSALS = new Set([404, 409]);
+/** Controllers routinely get these codes when their cache is stale. */
+const ROUTINE_ERROR_CODES = new Set([404, 409]);
 
 /**
- * Writes are traced, and the watches of those who may be operators: clients of REST that watch custom resources.
+ * Writes are traced, and so are REST watches of custom resources, which probably come from operators.
  * TRACE-3: Leases and Events are not traced, because they would push all other steps out of the ring.
  */
 export function isTraced(
@@ -44,7 +44,7 @@ export interface TracedRequest {
   readonly startMs: number;
 }
 
-/** Puts the writes of one request into the ring. */
+/** Records the writes of one request in the trace ring. */
 export class RequestTracer {
   readonly #ring: TraceRing;
   readonly #clock: Clock;
@@ -87,12 +87,12 @@ export class RequestTracer {
         generation: metadata?.generation,
         owner: textOf((owners?.find(({ controller }) => controller === true) ?? owners?.[0])?.uid),
         change,
-        state: object && stateWords(resource.group, resource.resource, info.subresource, object),
+        state: object && stateSummary(resource.group, resource.resource, info.subresource, object),
       });
     };
   }
 
-  /** An operator names no causes, so the changes after `revision` are noted when its watch hands them on. */
+  /** Operators send no trace header, so record each change after `revision` when it is delivered to their watch. */
   watching(resource: ServedResource, source: EventSource, revision: number): EventSource {
     const { user, request } = this.#of;
     const watcher = `${user.name} ${agentOf(request)} ${resource.storagePrefix}`;
@@ -120,10 +120,12 @@ export class RequestTracer {
     };
   }
 
-  /** A refusal ends a trace, so it is kept if the request names its causes. Its message is not, because it may quote the object. */
+  /**
+   * Records a rejected request if it has a trace header, because it ends that trace. The message is omitted, as it may quote the object.
+   */
   refused(resource: ServedResource, { code, status }: ApiError): void {
     const { request, info, startMs } = this.#of;
-    if (request.headers[TRACE_HEADER] === undefined || USUAL_REFUSALS.has(code)) return;
+    if (request.headers[TRACE_HEADER] === undefined || ROUTINE_ERROR_CODES.has(code)) return;
     this.#add(resource, {
       verb: info.verb,
       subresource: info.subresource || undefined,
@@ -154,7 +156,7 @@ function agentOf({ headers }: ApiRequest): string | undefined {
 }
 
 function changeOf(verb: string, object: KubeObject | undefined, before: KubeObject): TraceStep['change'] {
-  // An update removes an object by taking its last finalizer.
+  // An update can remove an object by removing its last finalizer.
   if (object === undefined) return verb.startsWith('delete') ? undefined : 'finalizers';
   const [{ metadata }, { metadata: old }] = [object, before];
   if (metadata.deletionTimestamp !== old.deletionTimestamp) return 'mark';

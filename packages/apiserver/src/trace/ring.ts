@@ -5,12 +5,12 @@ export const RING_CHARACTERS_MAX = 4 * 1024 * 1024;
 const WATCHERS_MAX = 1000;
 
 /**
- * The newest steps of one server. Each is one string, which the garbage collector need not look into and which holds on to no request.
- * Most are never read, so the header of a request is only parsed for a reader.
+ * A ring buffer of one server's latest trace steps. Each step is stored as one string, which is cheap for the garbage collector and keeps
+ * no request alive. Most steps are never read, so trace headers are only parsed on demand.
  * TRACE-1: the ring never holds more than `RING_CHARACTERS_MAX`.
  */
 export class TraceRing {
-  /** Tells this ring from that of the server's last run, to which a cursor may belong. */
+  /** Identifies this ring, so that cursors from before a server restart can be recognized. */
   readonly #id: string;
   /** By number, oldest first. */
   readonly #texts = new Map<number, string>();
@@ -24,7 +24,7 @@ export class TraceRing {
   }
 
   add(step: TraceStep, header = ''): void {
-    // JSON has no raw line break.
+    // A newline is a safe separator, because JSON never contains a raw one.
     const text = [JSON.stringify(step), header].join('\n');
     this.#texts.set(this.#first + this.#texts.size, text);
     this.#characters += text.length;

@@ -10,7 +10,7 @@ import type { TraceRing } from './ring.ts';
 
 const SERVICES = { group: '', resource: 'services', kind: 'Service' } as const;
 
-/** `/debug/traces`. Like every path it needs a role: `get` for readers, and `post` for kube-proxy, whose work ends in no write. */
+/** `/debug/traces`. Readers need the `get` permission on this path. kube-proxy needs `post`, because its work results in no API write. */
 export function traceRoute(ring: TraceRing, authorizer: Authorizer, clock: Clock): NonResourceRoute {
   return {
     path: TRACES_PATH,

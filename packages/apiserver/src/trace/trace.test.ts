@@ -16,7 +16,7 @@ const MERGE = 'application/merge-patch+json';
 const NOTE = { by: 'mine', causes: [{ revision: 3, seenMs: 5 }] };
 const withNote = (text = JSON.stringify(NOTE)) => ({ headers: { [TRACE_HEADER]: text } });
 
-suite('the ring of an API server', () => {
+suite("the API server's trace ring", () => {
   let api: Harness;
   before(async () => {
     api = await Harness.start();
@@ -32,7 +32,7 @@ suite('the ring of an API server', () => {
     return (await read(cursor)).steps;
   }
 
-  test('each write is a step with its revision, its user and its note, and a request that stores nothing is none', async () => {
+  test('each write is recorded with its revision, user and note, and requests that store nothing are not', async () => {
     const versions: number[] = [];
     const steps = await stepsOf(async () => {
       const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name: 'n', uid: 'owner' }];
@@ -80,7 +80,7 @@ suite('the ring of an API server', () => {
     );
   });
 
-  test('a refusal is kept without its message if the request names its causes', async () => {
+  test('a rejected request with a trace header is recorded without its message', async () => {
     const body = { metadata: { name: 'bad' }, data: { 'no key': 'secret' } };
     const steps = await stepsOf(async () => {
       await api.ask(`POST ${MAPS}`, { body });
@@ -93,7 +93,7 @@ suite('the ring of an API server', () => {
     );
   });
 
-  test('TRACE-2 a wrong header is ignored, and its write is stored and traced', async () => {
+  test('TRACE-2 an invalid header is ignored, and the write is still stored and traced', async () => {
     const texts = [
       '',
       '{',
@@ -113,7 +113,7 @@ suite('the ring of an API server', () => {
     );
   });
 
-  test('TRACE-3 Leases and Events leave no steps', async () => {
+  test('TRACE-3 Leases and Events are not traced', async () => {
     const steps = await stepsOf(async () => {
       await api.make('/apis/coordination.k8s.io/v1/namespaces/shop/leases', { metadata: { name: 'l' } });
       await api.make('/api/v1/namespaces/shop/events', {
@@ -124,7 +124,7 @@ suite('the ring of an API server', () => {
     assert.deepEqual(steps, []);
   });
 
-  test('TRACE-4 a reader needs a role for the path, and gets only steps about what it may list', async () => {
+  test('TRACE-4 a reader needs permission for the path, and only sees steps for objects that it can list', async () => {
     assert.equal((await api.ask('GET /debug/traces', { as: 'reader' })).code, 403);
     const grant = async (kind: string, path: string, rule: object) => {
       await api.make(`${path}s`, { metadata: { name: 'reader' }, rules: [rule] });
@@ -174,7 +174,7 @@ suite('the ring of an API server', () => {
     assert.equal((await api.ask('GET /debug/traces', { as: 'system:kube-proxy' })).code, 403);
   });
 
-  test('a change of a custom resource is noted once for each program that is sent it', async () => {
+  test('a custom resource change is recorded once for each client that receives it', async () => {
     const versions = [
       { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
     ];
@@ -206,7 +206,7 @@ suite('the ring of an API server', () => {
   });
 });
 
-test('TRACE-1 the oldest steps leave a full ring, and a cursor of another ring gets all that are left', () => {
+test('TRACE-1 a full ring drops its oldest steps, and a cursor from another ring gets all remaining steps', () => {
   const ring = new TraceRing('now');
   const step = {
     verb: 'create',
@@ -224,7 +224,7 @@ test('TRACE-1 the oldest steps leave a full ring, and a cursor of another ring g
   assert.deepEqual(ring.since(cursor).steps, []);
 });
 
-test('TRACE-2 any JSON gives a note within the limits, or none', () => {
+test('TRACE-2 any JSON is either parsed to a note within the limits or ignored', () => {
   const some = fc.oneof(fc.jsonValue(), fc.integer(), fc.string({ size: 'large' }));
   const item = fc.oneof(
     some,

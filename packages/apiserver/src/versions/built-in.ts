@@ -50,7 +50,7 @@ function conversionOf(resource: ServedResource, stored: ServedResource): Convers
   return resource.rules.conversions?.[resource.apiVersion] ?? sameShape(resource, stored);
 }
 
-/** The preferred one of all versions, whether it is served or not, because the stored version must not depend on a flag. */
+/** The most preferred version, whether or not it is served, because the storage version must not depend on a flag. */
 export function storedVersionOf(resource: ServedResource): ServedResource {
   const other = STORED_AS[nameOf(resource)];
   const versions = everyResource
@@ -81,7 +81,7 @@ function versionConversion(conversion: Conversion, storedApiVersion: string): Ve
   };
 }
 
-/** The rules of the kind, of which those that look into objects are applied to the stored version. */
+/** The kind's rules for this version. Rules that inspect objects are applied after converting to the stored version. */
 function rulesThrough({ rules }: ServedResource, stored: ServedResource, conversion: Conversion): KindRules {
   const toStored = (object: KubeObject): KubeObject => conversion.toStored(structuredClone(object));
   /** Applies a change to the stored version, and converts the result back to this one. */

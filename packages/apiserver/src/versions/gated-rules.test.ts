@@ -41,7 +41,7 @@ async function start(t: { after(end: () => Promise<void>): void }, featureGates:
   return api;
 }
 
-test('fields whose gate is off are dropped, but for those that an object has already', async (t) => {
+test('fields of a disabled gate are dropped, unless the object already has them', async (t) => {
   const api = await start(t, ['HostnameOverride=false']);
   const made = await api.make(sets, statefulSet);
   equal(made.spec.updateStrategy.rollingUpdate.maxUnavailable, undefined);
@@ -54,7 +54,7 @@ test('fields whose gate is off are dropped, but for those that an object has alr
   equal(kept.spec.template.spec.hostnameOverride, 'db');
 });
 
-test('gates take admission plugins, resources and options with them', async (t) => {
+test('feature gates also control admission plugins, resources and options', async (t) => {
   const api = await start(t, ['MutatingAdmissionPolicy=false', 'WatchList=false', 'HPAScaleToZero=true']);
   const admission = await api.ask('GET /apis/admissionregistration.k8s.io/v1');
   const names = admission.json.resources.map(({ name }: { name: string }) => name);

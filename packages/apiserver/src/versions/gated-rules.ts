@@ -5,7 +5,7 @@ import type { Feature, FeatureGates } from '@kubelab/component-base/feature-gate
 
 type Segment = string;
 
-/** Fields of pod specs by feature gate, for every kind that contains one. They are written as the `gatedFields` of a kind are. */
+/** Gated fields of pod specs, for every kind that contains one. The format is that of `gatedFields`. */
 export const POD_FIELDS: Readonly<Partial<Record<Feature, readonly string[]>>> = {
   ClusterTrustBundleProjection: ['volumes[].projected.sources[].clusterTrustBundle'],
   ContainerRestartRules: ['containers[].restartPolicyRules', 'initContainers[].restartPolicyRules'],

@@ -37,7 +37,7 @@ test('kubectl autoscale and clients of autoscaling/v1 see the autoscalers of aut
   assert.match(refused.json.message, /spec\.maxReplicas: Invalid value: 0: must be greater than 0/);
 });
 
-test('events written to events.k8s.io/v1 are those of the core group, and say who did what', async () => {
+test('events written to events.k8s.io/v1 are stored as core events, and need a reporter and an action', async () => {
   const path = '/apis/events.k8s.io/v1/namespaces/ns/events';
   const event = {
     metadata: { name: 'e' },
@@ -59,14 +59,14 @@ test('events written to events.k8s.io/v1 are those of the core group, and say wh
   assert.match(refused.json.message, /action: Required value/);
 });
 
-test('who asks for a version that is gone is told its successor', async () => {
+test('a request for a removed version gets a warning that names its successor', async () => {
   const answer = await api.ask('GET /apis/extensions/v1beta1/namespaces/ns/deployments');
   assert.equal(answer.code, 404);
-  assert.deepEqual(answer.warnings, ['deployments of extensions/v1beta1 are gone since v1.16; use apps/v1']);
+  assert.deepEqual(answer.warnings, ['deployments of extensions/v1beta1 were removed in v1.16; use apps/v1']);
   assert.deepEqual((await api.ask('GET /apis/extensions/v1beta1/namespaces/ns/x')).warnings, []);
 });
 
-test('component statuses tell how the store and the leaders are', async () => {
+test('component statuses report the health of etcd and of the elected leaders', async () => {
   const table = await api.ask('GET /api/v1/componentstatuses', {
     headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
   });

@@ -7,7 +7,7 @@ import { enabledResources } from './runtime-config.ts';
 const served = (settings: readonly string[]): Set<string> =>
   new Set(enabledResources(settings).map(({ apiVersion }) => apiVersion));
 
-test('serves what is there to stay, and previews to whom turns them on', () => {
+test('serves stable versions by default, and alpha and beta versions if they are enabled', () => {
   equal(served([]).has('resource.k8s.io/v1'), true);
   equal(served([]).has('resource.k8s.io/v1beta1'), false);
   equal(served(['api/beta=true']).has('resource.k8s.io/v1beta1'), true);
@@ -18,7 +18,7 @@ test('serves what is there to stay, and previews to whom turns them on', () => {
   throws(() => served(['api/all=perhaps']), /must be true or false/);
 });
 
-test('shows one object in each version that is served, and keeps it in one', async (t) => {
+test('serves an object in every enabled version, and stores it in one', async (t) => {
   const api = await Harness.start({
     flags: { 'runtime-config': ['resource.k8s.io/v1beta1', 'resource.k8s.io/v1beta2'] },
   });
@@ -58,7 +58,7 @@ test('shows one object in each version that is served, and keeps it in one', asy
   );
 });
 
-test('describes all that it serves in OpenAPI, previews too', async (t) => {
+test('OpenAPI describes all served versions, including alpha and beta ones', async (t) => {
   const api = await Harness.start({ flags: { 'runtime-config': ['api/all=true'] } });
   t.after(() => api.stop());
   const { paths } = (await api.ask('GET /openapi/v3')).json as {
@@ -72,7 +72,7 @@ test('describes all that it serves in OpenAPI, previews too', async (t) => {
   equal((await api.ask('GET /openapi/v2')).json.swagger, '2.0');
 });
 
-test('pod groups are checked once their version is on', async (t) => {
+test('pod groups are validated once their version is enabled', async (t) => {
   const api = await Harness.start({ flags: { 'runtime-config': ['scheduling.k8s.io/v1alpha2=true'] } });
   t.after(() => api.stop());
   await api.namespace('ns');

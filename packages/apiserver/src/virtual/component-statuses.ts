@@ -11,8 +11,8 @@ import { selectionOf } from '../registry/selection.ts';
 const DEPRECATED = 'v1 ComponentStatus is deprecated in v1.19+';
 
 /**
- * `kubectl get componentstatuses`: the store is checked by a request, the other components by the lease of their leader. (Upstream requests
- * an address on this machine, where they need not run.)
+ * `kubectl get componentstatuses`. etcd is checked with a request, and the other components through their leader election Leases. Upstream
+ * probes localhost instead, but the components may run on other machines.
  */
 export function componentStatusHandlers(deps: {
   readonly objects: Objects;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Harness } from '../testing/harness.ts';
 
-test('a list of rules says when it may lack some', async (t) => {
+test('a SelfSubjectRulesReview reports when its list is incomplete', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const statusFor = async (as: string | { name: string; groups: string[] }) => {
@@ -16,7 +16,7 @@ test('a list of rules says when it may lack some', async (t) => {
   assert.equal(node.evaluationError, 'node authorizer does not support user rule resolution');
 });
 
-test('access reviews are about selectors too, and say which field is wrong', async (t) => {
+test('access reviews support selectors, and errors name the invalid field', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const review = async (kind: string, spec: object, namespace = '') => {

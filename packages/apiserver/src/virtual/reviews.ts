@@ -16,7 +16,7 @@ import type { Call } from '../registry/call.ts';
 import type { Handlers } from '../registry/dispatch.ts';
 import { type ReviewKind, reviewProblems } from './review-problems.ts';
 
-/** Requests in the form of objects, which are answered but never stored. */
+/** Handlers for reviews, which are evaluated and returned but never stored. */
 export function reviewHandlers(deps: {
   readonly authenticator: Authenticator;
   readonly authorizer: UnionAuthorizer;

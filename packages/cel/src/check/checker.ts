@@ -150,7 +150,7 @@ class Checker {
     if (isFormat) this.#mayMix -= 1;
     if (node.name === '_&&_' || node.name === '_||_') return this.#logical(node, argTypes);
     const { target } = node;
-    // A macro may have put the same call at two places: it is named already at the second.
+    // A macro can put the same call node in two places, so it may have been resolved already.
     if (target === undefined || node.isNamespaced === true) return this.#resolve(node, node.name, argTypes);
     const prefix = qualifiedName(target);
     if (prefix !== undefined && this.#scope.functions.get(`${prefix}.${node.name}`) !== undefined) {

@@ -101,7 +101,7 @@ function format(template: string, args: readonly CelValue[]): string {
   );
 }
 
-/** cel-go writes exponents as people do: `3.14×10⁰⁰`. */
+/** cel-go writes exponents as superscripts: `3.14×10⁰⁰`. */
 const SUPERSCRIPTS: Readonly<Record<string, string>> = {
   ...Object.fromEntries('⁰¹²³⁴⁵⁶⁷⁸⁹'.split('').entries()),
   '-': '⁻',
@@ -172,7 +172,9 @@ function formatText(value: CelValue): string {
     const entries = value.keys().map((key) => `${formatText(key)}: ${formatText(value.find(key) ?? null)}`);
     return `{${entries.sort().join(', ')}}`;
   }
-  throw new EvaluationError(`error during formatting: ${formatType(typeOfValue(value))} has no text`);
+  throw new EvaluationError(
+    `error during formatting: ${formatType(typeOfValue(value))} cannot be converted to a string`,
+  );
 }
 
 export const STRINGS: readonly Overload[] = [

@@ -197,7 +197,7 @@ class Parser {
     return name;
   }
 
-  /** Reads up to `closing`. Commas part the items, and one may follow the last; a `?` makes an item optional. */
+  /** Reads comma-separated items up to `closing`. A trailing comma is allowed, and a `?` makes an item optional. */
   #items<T>(closing: string, read: (isOptional: boolean) => T, startsOptional = false): T[] {
     const items: T[] = [];
     for (let isMarked = startsOptional; isMarked || this.#takeIf(closing) === undefined; isMarked = false) {

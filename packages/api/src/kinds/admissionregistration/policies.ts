@@ -1,7 +1,10 @@
 import type { MutatingAdmissionPolicy, ValidatingAdmissionPolicy } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 
-/** What both kinds of policy share. The API server validates them in `admission/policies/configuration.ts`, as that needs CEL. */
+/**
+ * Rules shared by mutating and validating policies. The API server validates them in `admission/policies/configuration.ts`, as that needs
+ * CEL.
+ */
 export const policyRules: KindRules<MutatingAdmissionPolicy | ValidatingAdmissionPolicy> = {
   acceptsAnyFinalizer: true,
   allowsUnconditionalUpdate: false,

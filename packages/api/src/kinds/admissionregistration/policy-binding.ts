@@ -8,7 +8,7 @@ import { formatLabelSelector } from '../../selectors/labels.ts';
 import { UNSET, withNameAndAge } from '../shared/table.ts';
 import { defaultMatch } from './policies.ts';
 
-/** The bindings of mutating and of validating policies have the same rules. They are validated where the policies are. */
+/** Rules shared by the bindings of mutating and validating policies. The API server validates bindings together with the policies. */
 export const policyBindingRules: KindRules<
   MutatingAdmissionPolicyBinding | ValidatingAdmissionPolicyBinding
 > = {
@@ -22,7 +22,7 @@ export const policyBindingRules: KindRules<
   }),
 };
 
-// `ns/limits`, `*/limits` if the namespace is that of the judged object, or the selector.
+// Formats a paramRef as `ns/limits`, as `*/limits` if it uses the request's namespace, or as its selector.
 function paramText(ref: ParamRef | undefined): string {
   if (ref?.name) return `${ref.namespace || '*'}/${ref.name}`;
   return ref?.selector === undefined ? UNSET : formatLabelSelector(ref.selector);

@@ -19,7 +19,10 @@ export function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): vo
   if (webhook.clientConfig?.service !== undefined) webhook.clientConfig.service.port ??= HTTPS_PORT;
 }
 
-/** What both kinds of configuration share. The API server validates them in `admission/webhooks/validate.ts`, as that needs CEL. */
+/**
+ * Rules shared by mutating and validating webhook configurations. The API server validates them in `admission/webhooks/validate.ts`, as
+ * that needs CEL.
+ */
 export const webhookRules: KindRules<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
   acceptsAnyFinalizer: true,
   allowsUnconditionalUpdate: false,

@@ -82,7 +82,7 @@ function defaultDaemonSet(set: DaemonSet): void {
 
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 
-/** Counts the changes of the template in an annotation. A creator may give the first count; after that only the server writes it. */
+/** Tracks the template generation in an annotation. A client may set the initial value; after that, only the server changes it. */
 function countTemplate(set: DaemonSet, old?: DaemonSet): void {
   const text = (old ?? set).metadata.annotations?.[TEMPLATE_GENERATION] ?? '';
   const count = /^[1-9]\d{0,14}$/.test(text) ? Number(text) : 1;
@@ -101,7 +101,7 @@ function* validateDaemonSet({ spec }: DaemonSet, old?: DaemonSet): Errors {
     'spec.template',
   );
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
-  // Upstream reports an unknown type for the whole strategy.
+  // Upstream reports an unknown type at the path of the whole strategy.
   yield* optionalOneOf('spec.updateStrategy', spec.updateStrategy?.type, ['RollingUpdate', 'OnDelete']);
   if (spec.updateStrategy?.type === 'RollingUpdate')
     yield* validateRollingUpdate(spec.updateStrategy.rollingUpdate);
@@ -111,9 +111,7 @@ function* validateDaemonSet({ spec }: DaemonSet, old?: DaemonSet): Errors {
 
 type RollingUpdate = NonNullable<DaemonSet['spec']['updateStrategy']>['rollingUpdate'];
 
-/**
- * Exactly one of maxSurge and maxUnavailable must be zero: on each node, the new pod starts either before or after the end of the old one.
- */
+/** Exactly one of maxSurge and maxUnavailable must be zero: on each node, the new pod starts either before or after the old one stops. */
 function* validateRollingUpdate(update: RollingUpdate): Errors {
   const path = 'spec.updateStrategy.rollingUpdate';
   if (update === undefined) {

@@ -82,7 +82,7 @@ function* validateDeployment({ spec }: Deployment, old?: Deployment): Errors {
 
 function* validateStrategy(strategy: DeploymentStrategy, path: string): Errors {
   const { type, rollingUpdate } = strategy;
-  // Upstream reports an unknown type for the whole strategy.
+  // Upstream reports an unknown type at the path of the whole strategy.
   yield* optionalOneOf(path, type, ['Recreate', 'RollingUpdate']);
   if (type === 'Recreate' && rollingUpdate !== undefined) {
     yield forbidden(`${path}.rollingUpdate`, "may not be specified when strategy `type` is 'Recreate'");

@@ -46,7 +46,7 @@ function defaultStatefulSet(set: StatefulSet): void {
   defaultPodTemplate(spec.template);
   spec.podManagementPolicy ||= 'OrderedReady';
   spec.updateStrategy ??= {};
-  // Who names only the type gets no `rollingUpdate`.
+  // `rollingUpdate` is only defaulted if the type is unset too.
   if (!spec.updateStrategy.type) spec.updateStrategy.rollingUpdate ??= {};
   spec.updateStrategy.type ||= 'RollingUpdate';
   const { type, rollingUpdate } = spec.updateStrategy;
@@ -85,11 +85,11 @@ function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors 
     const field = `spec.persistentVolumeClaimRetentionPolicy.${when}`;
     yield* oneOf(field, spec.persistentVolumeClaimRetentionPolicy?.[when], ['Retain', 'Delete']);
   }
-  // These cannot change, and may be older than their rules.
+  // These fields are immutable, and stored values may predate the current rules, so they are only checked on create.
   if (old === undefined) {
     for (const [index, claim] of (spec.volumeClaimTemplates ?? []).entries()) {
       yield* validateClaimSpec(claim.spec, `spec.volumeClaimTemplates[${index}].spec`);
-      // The name becomes that of a volume in each pod, and upstream reports it there.
+      // The claim's name becomes a volume name in each pod, so upstream reports errors at that path.
       const [name, path] = [claim.metadata?.name, `spec.template.spec.volumes[${index}].name`];
       if (name) yield* dnsLabel(path, name);
       else yield required(path);
@@ -138,7 +138,7 @@ function* validateRollingUpdate({ rollingUpdate }: UpdateStrategy, path: string)
   yield* notMoreThanAll(`${path}.maxUnavailable`, value);
 }
 
-/** Defaults and the status of claim templates are ignored, because they do not belong to the request. */
+/** Defaults and the status of claim templates are ignored, because the client did not set them. */
 function withoutMutable(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
   const rest: Partial<StatefulSetSpec> = { ...spec, serviceName: spec.serviceName ?? '' };
   for (const field of MUTABLE) delete rest[field];

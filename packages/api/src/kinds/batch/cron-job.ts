@@ -13,7 +13,7 @@ import { WIDE } from '../shared/workloads.ts';
 import { defaultJobSpec, jobWarnings } from './job/index.ts';
 import { validateJobSpec } from './job/validation.ts';
 
-/** The names of a job's pods are derived from the job's name, and those of a cron job's jobs from its own. Both need room for a suffix. */
+/** Job names are derived from the CronJob's name, and pod names from the Job's name, so the name must leave room for suffixes. */
 const CRON_JOB_NAME_MAX = 52;
 
 export const cronJobRules: KindRules<CronJob> = {
@@ -73,7 +73,7 @@ function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
     yield notSupported('spec.jobTemplate.spec.manualSelector', true, ['nil', 'false']);
 }
 
-/** Older versions accepted a time zone in the schedule, so one may stay where it is. */
+/** Older Kubernetes versions accepted a time zone in the schedule, so an object that already has one may keep it. */
 function* validateSchedule(schedule: string | undefined, timeZone: string | undefined, old = ''): Errors {
   const path = 'spec.schedule';
   if (!schedule) {
@@ -110,8 +110,8 @@ const ABBREVIATED = [
 const WORDS = /^(US|[A-Z][a-z]{3,})(\/[A-Z][a-z][\w-]*)*$/;
 
 /**
- * Whether the IANA database has a zone with exactly this name. `Intl` takes more: any case, offsets such as `+02:00`, and Java's names such
- * as `PST`. It only tells the spelling of a zone's main name, so that of an alias is judged by its form.
+ * Whether the IANA database has a zone with exactly this name. `Intl` is more lenient: it ignores case, and accepts offsets such as
+ * `+02:00` and Java names such as `PST`. It only reports the spelling of canonical names, so aliases are checked by pattern.
  */
 function isTimeZone(name: string): boolean {
   if (!/^[A-Z]/.test(name) || name.startsWith('SystemV/')) return false;

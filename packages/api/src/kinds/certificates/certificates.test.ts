@@ -39,7 +39,7 @@ function certificate(isCa: boolean): string {
   });
 }
 
-test('a trust bundle is named after its signer and has each authority once', () => {
+test('a ClusterTrustBundle must be named after its signer and have no duplicate CAs', () => {
   const of = (name: string, signerName: string | undefined, trustBundle: string) =>
     problems('clustertrustbundles', name, { signerName, trustBundle });
   const ca = certificate(true);
@@ -52,7 +52,7 @@ test('a trust bundle is named after its signer and has each authority once', () 
   assert.match(of('main', undefined, certificate(false)), /entry 0 does not have the CA bit set/);
 });
 
-test('a candidate for a lease has versions that can be compared', () => {
+test('the versions and strategy of a LeaseCandidate are validated', () => {
   const spec = {
     leaseName: 'l',
     binaryVersion: '1.36.0',

@@ -2,7 +2,7 @@ import type { ComponentStatus } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { columns } from '../shared/table.ts';
 
-/** A ComponentStatus is never stored: the API server asks the components when a client asks for it. */
+/** ComponentStatuses are never stored. The API server probes the components on each request. */
 export const componentStatusRules: KindRules<ComponentStatus> = {
   printer: {
     columns: columns('Name', 'Status', 'Message', 'Error'),

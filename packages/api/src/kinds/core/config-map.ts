@@ -17,7 +17,7 @@ export const configMapRules: KindRules<ConfigMap> = {
   ]),
 };
 
-/** Only nulls have to be removed. Upstream's empty map is in the stored form only and never visible. */
+/** Only removes nulls. Upstream also defaults `data` to an empty map, but clients never see that. */
 function defaultConfigMap(map: ConfigMap): void {
   if (map.data === null) delete map.data;
 }
@@ -40,7 +40,7 @@ function* validateConfigMap(map: ConfigMap, old?: ConfigMap): Errors {
   if (bytes > BYTES_MAX) yield tooLong('', BYTES_MAX);
 }
 
-/** An object that is marked as immutable stays so, and keeps these fields. */
+/** Once an object is marked as immutable, neither that mark nor these fields can change. */
 export function* validateFrozen<T extends ConfigMap | Secret>(
   object: T,
   old: T | undefined,

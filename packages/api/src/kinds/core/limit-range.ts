@@ -17,7 +17,7 @@ export const limitRangeRules: KindRules<LimitRange> = {
   validate: validateLimitRange,
 };
 
-/** For containers: the default is the maximum if there is none, and the default request is the default or else the minimum. */
+/** For containers, `default` falls back to `max`, and `defaultRequest` falls back to `default` and then to `min`. */
 function defaultLimitRange(range: LimitRange): void {
   for (const item of range.spec?.limits ?? []) {
     if (item.type === 'Container') {
@@ -68,7 +68,7 @@ const WORDS = {
   defaultRequest: 'default request value',
   default: 'default value',
 };
-/** The first may not be above the second. The third is the one that is reported. */
+/** In each row, the first value must not exceed the second. The error is reported on the third. */
 const ORDER = [
   ['min', 'max', 'min'],
   ['min', 'defaultRequest', 'defaultRequest'],
@@ -101,7 +101,7 @@ function* validateLimitValues(item: LimitRangeItem, path: string): Errors {
   }
 }
 
-/** How many times its request a limit may be: at least once, and not more than the bounds allow. */
+/** `maxLimitRequestRatio` must be at least 1 and at most max/min. */
 function* validateRatio(
   { maxLimitRequestRatio, min, max }: LimitRangeItem,
   name: string,

@@ -30,7 +30,7 @@ export const replicationControllerRules: KindRules<ReplicationController> = {
   printer: replicaPrinter(({ spec }) => labelsText(spec.selector)),
 };
 
-/** The oldest kind of workload. Its selector and labels default to those of the template. */
+/** The selector and labels default to the template's labels. */
 function defaultReplicationController(controller: ReplicationController): void {
   controller.spec ??= {};
   defaultPodTemplate(controller.spec.template);

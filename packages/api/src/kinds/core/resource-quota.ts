@@ -16,7 +16,7 @@ import {
 } from '../shared/resources.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
-/** How other objects count for a quota is in the `quota` of their own rules. */
+/** The usage of other kinds is defined by `quota` in their own rules. */
 export const resourceQuotaRules: KindRules<ResourceQuota> = {
   applyDefaults: defaultResourceQuota,
   validate: validateResourceQuota,
@@ -44,7 +44,7 @@ function defaultResourceQuota(quota: ResourceQuota): void {
 const COMPUTE = /^((requests|limits)\.)?(cpu|memory)$/;
 const isOfPods = (resource: string) => resource === 'pods' || COMPUTE.test(resource);
 
-/** Which resources can be counted for only the objects in a scope. */
+/** The resources that a quota with each scope can track. */
 const SCOPES: Readonly<Record<string, (resource: string) => boolean>> = {
   BestEffort: (resource) => resource === 'pods',
   CrossNamespacePodAffinity: isOfPods,

@@ -11,7 +11,7 @@ export const serviceAccountRules: KindRules<ServiceAccount> = {
   printer: agePrinter,
 };
 
-/** Secrets of a service account are in its own namespace, so that a name is enough. */
+/** A ServiceAccount's Secrets are in its own namespace, so only their names are kept. */
 function keepSecretNames(account: ServiceAccount): void {
   if (account.secrets !== undefined) account.secrets = account.secrets.map(({ name }) => ({ name }));
 }

@@ -67,7 +67,7 @@ function defaultEndpointSlice(slice: EndpointSlice): void {
 
 const HOST_NAME = 'kubernetes.io/hostname';
 
-/** An endpoint names its node in a field today, and its zone in another one. */
+/** Drops `deprecatedTopology`, which the `nodeName` and `zone` fields have replaced. */
 function dropTopology(slice: EndpointSlice, old?: EndpointSlice): void {
   const endpoints = slice.endpoints ?? [];
   if (endpoints.every(({ deprecatedTopology }) => deprecatedTopology === undefined)) return;
@@ -90,7 +90,7 @@ function* validateEndpointSlice(slice: EndpointSlice, old?: EndpointSlice): Erro
   yield* oneOf('addressType', slice.addressType, ADDRESS_TYPES);
   yield* validateSlicePorts(slice);
   const found = [...validateSliceEndpoints(slice)];
-  // Endpoints may be older than a rule. They are only compared if they have errors, because there can be many.
+  // Unchanged endpoints are accepted even if they are invalid. The comparison is expensive, so it only runs if there are errors.
   if (found.length > 0 && !semanticEqual(slice.endpoints, old?.endpoints)) yield* found;
   if (old !== undefined) yield* immutable('addressType', slice.addressType, old.addressType);
 }
@@ -140,7 +140,7 @@ function* validateHints({ forZones = [], forNodes = [] }: EndpointHints, path: s
   }
 }
 
-/** A whole domain name, whose last dot may be written. */
+/** Validates a fully qualified domain name, with an optional trailing dot. */
 function* validateDomain(path: string, name: string): Errors {
   const domain = name.replace(/\.$/, '');
   if (domain === '') yield required(path);
@@ -158,12 +158,12 @@ function* validateTypedAddress(type: string, address: string, path: string, inde
     yield* found;
     return;
   }
-  // Upstream names the whole list here.
+  // Upstream reports this error at the path of the whole list.
   if (isIP(address) !== (type === 'IPv6' ? 6 : 4)) yield invalid(path, address, `must be an ${type} address`);
   yield* reachableIp(at, address);
 }
 
-/** As in upstream, any number is accepted as a port. Readers of slices skip those that are none. */
+/** As in upstream, any number is accepted as a port. Consumers of the slice skip invalid ports. */
 function* validateSlicePorts({ ports }: EndpointSlice): Errors {
   if ((ports ?? []).length > PORTS_MAX) yield tooMany('ports', ports?.length ?? 0, PORTS_MAX);
   const names = new Set<string>();

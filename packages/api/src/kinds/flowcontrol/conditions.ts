@@ -2,7 +2,7 @@ import { required, unique } from '../../field-errors.ts';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../generated/types.ts';
 import type { Errors } from '../shared/checks.ts';
 
-/** Flow schemas and priority levels: each condition has a type of its own. */
+/** Condition types must be unique in a FlowSchema or PriorityLevelConfiguration. */
 export function* validateConditionTypes({ status }: FlowSchema | PriorityLevelConfiguration): Errors {
   const types = new Set<string>();
   for (const [index, { type = '' }] of (status?.conditions ?? []).entries()) {

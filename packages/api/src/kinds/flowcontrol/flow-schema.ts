@@ -29,7 +29,7 @@ export const flowSchemaRules: KindRules<FlowSchema> = {
   validate: validateFlowSchema,
   validateStatus: validateConditionTypes,
   printer: {
-    // As in upstream, the schema that is tried first comes first.
+    // As in upstream, rows are sorted by matching precedence.
     order: (a, b) => (a.spec?.matchingPrecedence ?? 0) - (b.spec?.matchingPrecedence ?? 0),
     ...withNameAndAge<FlowSchema>(
       ['Name', 'PriorityLevel', 'MatchingPrecedence', 'DistinguisherMethod', 'Age', 'MissingPL'],
@@ -61,7 +61,7 @@ const EVERYTHING = {
 };
 const groups = (...names: string[]) => names.map((name) => ({ kind: 'Group', group: { name } }));
 
-/** Every request finds at least one of these, so nobody may change them. */
+/** These schemas guarantee that every request has a match, so they cannot be changed. */
 const MANDATORY_FLOW_SCHEMAS: Readonly<Record<string, FlowSchema['spec']>> = {
   exempt: {
     priorityLevelConfiguration: { name: 'exempt' },
@@ -127,7 +127,7 @@ function* validateSubject(subject: FlowcontrolV1Subject, path: string): Errors {
   else yield required(`${path}.serviceAccount.namespace`, 'must specify namespace for service account');
 }
 
-/** A list that is either `*` or names each of its members. Returns whether the members need to be checked. */
+/** Validates a list that is either `*` or explicit names. Returns whether the names still need to be checked. */
 function* validateWildcard(
   list: readonly string[],
   what: string,

@@ -48,7 +48,7 @@ function defaultPriorityLevel(level: PriorityLevelConfiguration): void {
   queuing.queueLengthLimit ||= 50;
 }
 
-/** A request's queues are chosen by parts of one hash value, which has this many usable bits. */
+/** Shuffle sharding picks a request's queues from one hash value, which has this many usable bits. */
 const HASH_BITS_MAX = 60;
 const QUEUES_MAX = 10_000_000;
 const CATCH_ALL_LEVEL: PriorityLevelConfiguration['spec'] = {

@@ -6,7 +6,7 @@ import { canonicalIp } from '../shared/addresses.ts';
 import { because, dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
 import { NONE, withNameAndAge } from '../shared/table.ts';
 
-/** An IPAddress stands for a cluster IP that is taken. */
+/** An IPAddress records that a cluster IP is allocated. */
 export const ipAddressRules: KindRules<IPAddress> = {
   nameErrors: pathSegmentErrors,
   validate: validateIpAddress,

@@ -26,7 +26,7 @@ function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): 
   yield* validateRequirements({ limits: overhead?.podFixed }, 'overhead');
   yield* validateLabels(scheduling?.nodeSelector, 'scheduling.nodeSelector');
   const tolerations = scheduling?.tolerations ?? [];
-  // Upstream doubles the field here.
+  // Upstream repeats the field name in this path.
   yield* validateTolerations(tolerations, 'scheduling.tolerations.tolerations');
   const seen = new Set<string>();
   for (const [index, toleration] of tolerations.entries()) {

@@ -1,4 +1,4 @@
-/** What several kinds of `resource.k8s.io` share: names of drivers, pools and attributes, taints, configuration, and lists. */
+/** Checks shared by the kinds of `resource.k8s.io`: driver, pool and attribute names, taints, configuration, and lists. */
 import { duplicate, invalid, required, tooLong, tooMany, validateEach } from '../../field-errors.ts';
 import type {
   Device,
@@ -25,7 +25,7 @@ const WRONG_IDENTIFIER =
   "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_' " +
   `(e.g. 'my_name',  or 'MY_NAME',  or 'MyName', regex used for validation is '${IDENTIFIER}')`;
 
-/** The rules for names of drivers are those for CSI drivers. */
+/** DRA driver names follow the same rules as CSI driver names. */
 export function driverName(name: string | undefined, path: string): Errors {
   return name ? validateCsiDriverName(name, path) : [required(path)];
 }
@@ -85,7 +85,7 @@ export function* list<T>(
   else yield* validateEach(all, path, check);
 }
 
-/** The same for items that have to differ in their key. */
+/** Like `list`, but each item must also have a unique key. */
 export function* set<T>(
   items: readonly T[] | undefined,
   path: string,
@@ -152,7 +152,7 @@ export function* validateDeviceToleration(toleration: DeviceToleration, path: st
 
 const PARAMETERS_BYTES_MAX = 10 * 1024;
 
-/** Parameters for a driver. Longer ones that are stored already are accepted. */
+/** Validates opaque driver parameters. The size limit does not apply to parameters that are already stored. */
 export function* validateConfiguration(
   opaque: OpaqueDeviceConfiguration | undefined,
   path: string,
@@ -181,7 +181,7 @@ const BINDING_CONDITIONS_MAX = 4;
 
 type BindingRules = Pick<Device, 'bindingConditions' | 'bindingFailureConditions'>;
 
-/** A device that has to be made ready names the conditions for success and those for failure. */
+/** A device with binding conditions must also have binding failure conditions, and vice versa. */
 export function* validateBindingConditions(rules: BindingRules, path: string): Errors {
   const { bindingConditions: ready = [], bindingFailureConditions: failed = [] } = rules;
   const lists = { bindingConditions: ready, bindingFailureConditions: failed };

@@ -27,7 +27,7 @@ export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   ),
 };
 
-/** The time is that of the effect, because a claim may tolerate an effect for a while: if only the effect was changed, it begins anew. */
+/** Sets `timeAdded`. It is reset when only the effect changes, because a claim's toleration period counts from the start of the effect. */
 function stampTaint({ spec }: DeviceTaintRule, now: string, old: DeviceTaintRule | undefined): void {
   const [taint, before] = [spec?.taint, old?.spec?.taint];
   if (taint === undefined) return;
@@ -42,7 +42,6 @@ function* validateTaintRuleStatus({ status }: DeviceTaintRule): Errors {
   yield* atMostItems('status.conditions', conditions, CONDITIONS_MAX);
 }
 
-/** A rule taints the devices that its selector names; without one, none. */
 function* validateDeviceTaintRule({ spec }: DeviceTaintRule, old: DeviceTaintRule | undefined): Errors {
   const { driver, pool, device } = spec?.deviceSelector ?? {};
   if (driver !== undefined) yield* check.driverName(driver, 'spec.deviceSelector.driver');

@@ -240,7 +240,7 @@ table(
       /bindingFailureConditions: Invalid value: \[\]: bindingFailureConditions are required to use bindingConditions$/,
     ],
     [
-      'with configuration from nowhere',
+      'with configuration from an invalid source',
       { status: { allocation: { devices: { config: [{ opaque }, { source: 'FromUser', opaque }] } } } },
       /config\[0\]\.source: Required value$/,
       /config\[1\]\.source: Unsupported value: "FromUser": supported values: "FromClaim", "FromClass"$/,
@@ -281,7 +281,7 @@ table(
   { subresource: 'status', old: claim({}) },
 );
 
-test('an allocation cannot be changed, only removed; a claim that is being deleted gets no further pods', () => {
+test('an allocation can be removed but not changed, and a terminating claim cannot be reserved for more pods', () => {
   const old = { ...claim({}), status: { allocation } };
   const status = (change: Fields, write: Write = {}) =>
     problems('resourceclaims', { ...claim({}), ...change }, { old, subresource: 'status', ...write }).join();
@@ -331,7 +331,7 @@ table('resourceslices', slice({}), [
     /^spec: Required value: exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required$/,
   ],
   [
-    'at two places',
+    'with two node selections',
     slice({ allNodes: true }),
     /^spec: Invalid value: "\{`nodeName`, `allNodes`\}": .*, but multiple fields are set$/,
   ],
@@ -342,7 +342,7 @@ table('resourceslices', slice({}), [
     /^spec\.nodeSelector\.nodeSelectorTerms: .*must have exactly one node selector term$/,
   ],
   [
-    'with a place of each device',
+    'with per-device node selection',
     slice({
       nodeName: undefined,
       perDeviceNodeSelection: true,
@@ -351,7 +351,7 @@ table('resourceslices', slice({}), [
     /^spec\.devices\[1\]: Required value: exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when/,
   ],
   [
-    'with a place of a device besides that of the slice',
+    'with node selection on both the slice and a device',
     offering({ nodeName: 'node-2' }),
     /^spec\.devices\[0\]: Invalid value: null: `nodeName`, `nodeSelector` and `allNodes` can only be set if/,
   ],
@@ -404,9 +404,9 @@ table('resourceslices', slice({}), [
     offering({ attributes: Object.fromEntries(many(33, (i) => [`a${i}`, { int: i }])) }),
     /^spec\.devices\[0\]: Invalid value: 33: the total number of attributes and capacities must not exceed 32$/,
   ],
-  ['with steps of capacity', range({ min: '1Gi', step: '1Gi', max: '8Gi' })],
+  ['with a capacity request policy', range({ min: '1Gi', step: '1Gi', max: '8Gi' })],
   [
-    'with steps for a device that is not shared',
+    'with a request policy for a device that is not shared',
     shared({ default: '1Gi' }, false),
     /capacity\[memory\]\.requestPolicy: Forbidden: allowMultipleAllocations must be true$/,
   ],
@@ -471,7 +471,7 @@ table('resourceslices', slice({}), [
   ],
 ]);
 
-test('the driver, the pool and the node of a slice stay, and devices that were stored stay valid', () => {
+test("a slice's driver, pool and node are immutable, and unchanged devices are not revalidated", () => {
   const old = slice({ devices: [{ name: 'NOT-valid' }] });
   assert.deepEqual(problems('resourceslices', old, { old }), []);
   const moved = slice({ driver: 'b.example.com', nodeName: 'node-2', pool: { ...pool, name: 'node-2' } });

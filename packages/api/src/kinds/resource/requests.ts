@@ -87,7 +87,7 @@ function* validateExactRequest(
   yield* validateEach(request.tolerations, `${path}.tolerations`, check.validateDeviceToleration);
 }
 
-/** Without options, the expressions are stored already and need not be compiled. */
+/** `options` is omitted for expressions that are already stored, so that they are not compiled again. */
 export function validateSelectors(
   selectors: readonly DeviceSelector[] | undefined,
   path: string,

@@ -14,7 +14,7 @@ export const resourcePoolStatusRequestRules: KindRules<ResourcePoolStatusRequest
   deletion: { answersWithObject: true },
   subresources: { status: keepMetadata },
   validate: validatePoolStatusRequest,
-  // A request is answered once.
+  // The status can only be set once.
   validateStatus: ({ status }, old) =>
     Object.keys(old.status ?? {}).length > 0
       ? immutable('status', status, old.status)

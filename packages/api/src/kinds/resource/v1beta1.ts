@@ -1,4 +1,4 @@
-/** Converts between `resource.k8s.io/v1` and `v1beta1`, which nests the fields of requests and devices otherwise. */
+/** Converts between `resource.k8s.io/v1` and `v1beta1`, which nests the fields of requests and devices differently. */
 import type { Conversion } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 
@@ -16,7 +16,7 @@ const EXACT = [
   'capacity',
 ];
 
-/** In v1beta1 an empty text and zero mean that the field is missing. */
+/** In v1beta1, an empty string or zero means that the field is unset. */
 const isSet = (value: unknown): boolean => value !== undefined && value !== '' && value !== 0;
 
 const flatRequest: Change = ({ exactly, ...request }) => ({ ...request, ...(exactly as Fields | undefined) });
@@ -55,7 +55,7 @@ const REQUESTS = ['spec', 'devices', 'requests'];
 const slices = resourceVersion('ResourceSlice', ['spec', 'devices'], deepDevice, flatDevice);
 
 /** In v1beta1 an empty node name and `allNodes: false` mean that the field is missing. */
-function withoutEmptyPlaces<T extends KubeObject & { spec?: Fields }>(object: T): T {
+function withoutEmptyNodeSelection<T extends KubeObject & { spec?: Fields }>(object: T): T {
   const { spec } = object;
   if (spec === undefined) return object;
   const { nodeName, allNodes, ...others } = spec;
@@ -76,5 +76,5 @@ export const claimTemplateInV1beta1 = resourceVersion(
 
 export const sliceInV1beta1: Conversion = {
   ...slices,
-  toStored: (object) => slices.toStored(withoutEmptyPlaces(object)),
+  toStored: (object) => slices.toStored(withoutEmptyNodeSelection(object)),
 };

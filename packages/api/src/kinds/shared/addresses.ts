@@ -1,6 +1,6 @@
 /**
- * Validates addresses and networks. An address may be written in several ways, and some are read differently by different programs:
- * `010.0.0.1` and `::ffff:10.0.0.1` are refused. Other forms than the canonical one are accepted, with a warning.
+ * Validates IP addresses and CIDRs. Forms that programs interpret differently, such as `010.0.0.1` and `::ffff:10.0.0.1`, are rejected.
+ * Other non-canonical forms are accepted with a warning.
  */
 import { isIP } from 'node:net';
 import {
@@ -17,12 +17,12 @@ import { type Errors, NONE } from './checks.ts';
 const IP_EXAMPLE = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 const CIDR_EXAMPLE = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 
-/** 4 or 6; 0 if the text is no address. Node's own function also accepts an address with a network interface. */
+/** Returns 4 or 6, or 0 if the text is not an IP address. Unlike Node's `isIP`, it rejects addresses with a zone, such as `%eth0`. */
 export function addressFamily(text: string): number {
   return text.includes('%') ? 0 : isIP(text);
 }
 
-/** Whether the text stands for an address in any form, even in one that is refused. */
+/** Whether the text is an IP address in any form, including forms that validation rejects. */
 export function isAddress(text: string): boolean {
   return addressFamily(text) !== 0 || isIP(withoutZeros(text)) === 4;
 }
@@ -38,7 +38,7 @@ function mappedAddress(text: string): bigint | undefined {
   return ip?.family === 'IPv6' && ip.value >> 32n === 0xffffn ? ip.value & 0xffff_ffffn : undefined;
 }
 
-/** `known` are the addresses of the stored object. They may stay as they are, because they may be older than a rule. */
+/** `known` lists the addresses in the stored object. They are always accepted, because they may predate the current rules. */
 export function ipAddress(field: string, value: string | undefined, known?: readonly string[]): Errors {
   const text = value ?? '';
   const family = addressFamily(text);
@@ -59,7 +59,7 @@ const SPECIAL_RANGES = [
   why: why as string,
 }));
 
-/** An address at which others can reach something. */
+/** Rejects addresses that other hosts cannot reach, such as loopback and link-local addresses. */
 export function* reachableIp(field: string, text: string): Errors {
   const ip = parseIp(withoutZeros(text));
   if (ip === undefined) {
@@ -71,7 +71,7 @@ export function* reachableIp(field: string, text: string): Errors {
     if (ranges.some((range) => isInNetwork(range, ip))) yield invalid(field, text, why);
 }
 
-/** `known` as for `ipAddress`. */
+/** See `ipAddress` for the meaning of `known`. */
 export function cidr(field: string, value: string | undefined, known?: readonly string[]): Errors {
   const text = value ?? '';
   if (known?.includes(text) === true) return NONE;
@@ -89,14 +89,14 @@ export function cidr(field: string, value: string | undefined, known?: readonly 
   return NONE;
 }
 
-/** For fields that are younger than the rule: an address in the one form in which programs write it. */
+/** Requires an IP address in canonical form. Newer API fields use this stricter check. */
 export function canonicalIp(field: string, text: string): Errors {
   const found = ipAddress(field, text);
   const ip = found === NONE ? parseIp(text) : undefined;
   return ip === undefined ? found : canonical(field, text, formatIp(ip));
 }
 
-/** The same for a network. */
+/** Like `canonicalIp`, for a CIDR. */
 export function canonicalCidr(field: string, text: string): Errors {
   const found = cidr(field, text);
   const network = found === NONE ? parseNetwork(text) : undefined;

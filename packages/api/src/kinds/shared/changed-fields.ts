@@ -1,4 +1,4 @@
-/** Finds the fields that differ between two values, for the error message of a refused change. */
+/** Finds the fields that differ between two values, for the error message of a rejected change. */
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import { isObject } from '../../schema/values.ts';
 

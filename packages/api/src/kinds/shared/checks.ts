@@ -1,6 +1,6 @@
 /**
  * Small checks from which the validators are built. Validators are generators that `yield` errors in upstream's order. The checks here run
- * dozens of times for each pod, so they are plain functions that return one shared empty list if all is well.
+ * dozens of times for each pod, so they are plain functions that return one shared empty list if there is no error.
  */
 import { type FieldError, invalid, notSupported, required, tooLong, tooMany } from '../../field-errors.ts';
 import { percentOf } from '../../helpers/int-or-percent.ts';
@@ -33,12 +33,12 @@ export function positive(field: string, value: number | undefined): Errors {
   return value !== undefined && value <= 0 ? [invalid(field, value, 'must be greater than 0')] : NONE;
 }
 
-/** As `positive`, for the fields where upstream writes the number as a word. */
+/** Like `positive`, for fields where upstream's message says "zero" instead of "0". */
 export function aboveZero(field: string, value: number | undefined): Errors {
   return value !== undefined && value <= 0 ? [invalid(field, value, 'must be greater than zero')] : NONE;
 }
 
-/** As `nonNegative`, likewise. */
+/** Like `nonNegative`, for fields where upstream's message says "zero" instead of "0". */
 export function atLeastZero(field: string, value: number): Errors {
   return value < 0 ? [invalid(field, value, 'must be greater than or equal to zero')] : NONE;
 }
@@ -57,7 +57,7 @@ export function oneOf(field: string, value: string | undefined, supported: reado
   return supported.includes(value) ? NONE : [notSupported(field, value, supported)];
 }
 
-/** The same for an optional value. */
+/** Like `oneOf`, for an optional value. */
 export function optionalOneOf(
   field: string,
   value: string | undefined,
@@ -118,7 +118,7 @@ export function notMoreThanAll(field: string, value: number | string | undefined
 const USER_ID_MAX = 2_147_483_647;
 export const USER_ID_RANGE = `must be between 0 and ${USER_ID_MAX}, inclusive`;
 
-/** Ids of users and of groups. */
+/** Whether the number is a valid user or group ID. */
 export function isUserId(id: number): boolean {
   return id >= 0 && id <= USER_ID_MAX;
 }
@@ -130,7 +130,7 @@ export function userId(field: string, id: number | undefined): Errors {
 const URL_PATH = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+";
 const RE_URL_PATH = new RegExp(`^${URL_PATH}$`);
 
-/** `example.com/a/path`: the name of something that its domain defines. */
+/** Requires a path with a domain prefix, such as `example.com/a/path`. */
 export function domainPrefixedPath(field: string, value: string | undefined): Errors {
   if (!value) return [required(field)];
   const slash = value.indexOf('/');
@@ -149,7 +149,7 @@ export function immutable(field: string, value: unknown, old: unknown): Errors {
 const TOKEN_SECONDS_MIN = 600;
 const TOKEN_SECONDS_MAX = 2 ** 32;
 
-/** For how long a token is valid that Kubernetes itself asks for. */
+/** Validates the lifetime of a service account token that Kubernetes requests. */
 export function tokenSeconds(field: string, seconds: number): Errors {
   if (seconds < TOKEN_SECONDS_MIN)
     return [invalid(field, seconds, 'may not specify a duration less than 10 minutes')];

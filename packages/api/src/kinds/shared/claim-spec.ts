@@ -26,7 +26,7 @@ export function* validateAccessModes(modes: readonly string[], path: string): Er
     yield forbidden(path, 'may not use ReadWriteOncePod with other access modes');
 }
 
-/** `isNew`: objects from older versions may have a data source with any API group. */
+/** The API group of the data source is only checked if `isNew` is true, because older versions accepted any value. */
 export function* validateClaimSpec(spec: PersistentVolumeClaimSpec, path: string, isNew = true): Errors {
   const { accessModes = [], dataSource, dataSourceRef, volumeAttributesClassName } = spec;
   if (accessModes.length === 0) yield required(`${path}.accessModes`, 'at least 1 access mode is required');

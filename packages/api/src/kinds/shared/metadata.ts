@@ -16,7 +16,7 @@ export interface MetaRules {
   readonly acceptsAnyFinalizer?: boolean;
 }
 
-/** Finalizers that are older than the rule that their names need a domain. */
+/** The built-in finalizers, which need no domain prefix. */
 const STANDARD_FINALIZERS = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
 export function* validateObjectMeta(meta: ObjectMeta, rules: MetaRules, path = 'metadata'): Errors {
@@ -68,7 +68,7 @@ export function* validateFinalizers(finalizers: readonly string[], path: string,
     yield* because(path, finalizer, reasons);
     const isKnown = acceptsAny || finalizer.includes('/') || STANDARD_FINALIZERS.has(finalizer);
     if (isKnown) continue;
-    // Upstream only names the item in `metadata`.
+    // Upstream only includes the index for paths under `metadata`.
     const at = path.startsWith('metadata') ? `${path}[${index}]` : path;
     yield invalid(at, finalizer, 'name is neither a standard finalizer name nor is it fully qualified');
   }
@@ -104,12 +104,12 @@ function* addedWhileDeleting(meta: ObjectMeta, old: ObjectMeta, path: string): I
   yield forbidden(`${path}.finalizers`, why);
 }
 
-/** For resources whose updates must name the version that they replace. */
+/** For resources whose updates must specify a resourceVersion. */
 export function* validateResourceVersionGiven(meta: ObjectMeta): Errors {
   if (!meta.resourceVersion) yield invalid('metadata.resourceVersion', 0, 'must be specified for an update');
 }
 
-/** Finalizers that Kubernetes' own kinds would refuse. */
+/** Warns about finalizer names that would be invalid on a built-in kind. */
 export function* finalizerWarnings({ metadata }: KubeObject, old?: KubeObject): Iterable<string> {
   for (const finalizer of metadata.finalizers ?? []) {
     if (finalizer.includes('/') || STANDARD_FINALIZERS.has(finalizer)) continue;

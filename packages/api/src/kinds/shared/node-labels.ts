@@ -1,4 +1,4 @@
-/** Warnings about labels of nodes that have been renamed or given up. Selectors with these labels may find no node. */
+/** Warnings about deprecated node labels. A selector that uses one may match no node. */
 import type { NodeSelectorTerm } from '../../generated/types.ts';
 
 const OLD_LABELS = new Map(
@@ -18,7 +18,7 @@ const OLD_LABELS = new Map(
   }),
 );
 
-/** Why the label should not be used; undefined if nothing speaks against it. */
+/** Returns the deprecation warning for a label, or undefined if it is not deprecated. */
 export function oldLabel(key: string): string | undefined {
   return OLD_LABELS.get(key);
 }

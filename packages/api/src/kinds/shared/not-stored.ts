@@ -1,4 +1,4 @@
 import type { KindRules } from '../../kind-rules.ts';
 
-/** Reviews and bindings are requests that the API server answers with handlers of their own. Nothing is stored, so no step applies. */
+/** Reviews and bindings have their own handlers in the API server and are never stored, so they need no rules. */
 export const notStored: KindRules = {};

@@ -1,6 +1,6 @@
 import type { QuotaRules } from '../../kind-rules.ts';
 
-/** For the kinds that the first version of quotas counted. */
+/** For kinds that a quota can also count by their plain resource name, such as `services`. */
 export const byPlainName: QuotaRules = { hasPlainName: true };
 
 /** For events, because a full quota must not prevent them. */

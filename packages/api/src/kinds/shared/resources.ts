@@ -34,18 +34,18 @@ const STANDARD = new Set([
   'storage',
   ...COUNTED,
 ]);
-/** A quota cannot limit what only volumes have. */
+/** A quota cannot limit plain `storage`, which only applies to volumes. */
 const QUOTA = new Set([...STANDARD].filter((name) => name !== 'storage'));
 const NANOS_PER_UNIT = 1_000_000_000n;
 
 const isPageSize = (name: string) => name.startsWith('hugepages-');
 const isHugePages = (name: string) => isPageSize(name) || name.startsWith('requests.hugepages-');
-/** Kubernetes' own resources, with or without its domain. */
+/** Resources that Kubernetes defines: those without a domain, or in `kubernetes.io`. */
 const isNative = (name: string) => !name.includes('/') || name.includes('kubernetes.io/');
 /** `example.com/gpu`, but not `requests.…` as in quotas. */
 export const isExtendedResource = (name: string) =>
   !isNative(name) && !name.startsWith('requests.') && qualifiedNameErrors(`requests.${name}`).length === 0;
-/** Whether containers may together have higher limits than there is. */
+/** Whether the resource can be overcommitted, that is, its limit may be above its request. */
 export const mayOvercommit = (name: string) => isNative(name) && !isPageSize(name);
 
 export function* validateResourceName(name: string, path: string): Errors {
@@ -99,7 +99,7 @@ export function* notBelowZero(amount: string | number, path: string): Errors {
     yield invalid(path, Number(amount), 'must be a valid resource quantity');
 }
 
-/** Huge pages are only given out whole. */
+/** The amount must be a multiple of the page size. */
 function* validatePages(name: string, amount: string | number, path: string): Errors {
   const size = name.slice('hugepages-'.length);
   if (!isPageSize(name) || !isQuantity(size) || !isQuantity(amount)) return;
@@ -189,7 +189,7 @@ export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
   }
 }
 
-/** Formats thousandths of a CPU as people write them. */
+/** Formats millicores, for example as `500m` or `2`. */
 function formatCpu(millis: number): string {
   return millis % 1000 === 0 ? String(millis / 1000) : `${millis}m`;
 }

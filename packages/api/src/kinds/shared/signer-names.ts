@@ -27,7 +27,7 @@ export function* validateSignerName(field: string, name: string | undefined): Er
   if (name.length > SIGNER_NAME_BYTES_MAX) yield tooLong(field, SIGNER_NAME_BYTES_MAX);
 }
 
-/** Only reports the first wrong label, because the messages for others would be the same. */
+/** Only reports the first invalid label, because the messages for the others would be the same. */
 function* validateLabels(field: string, name: string, errorsOf: (label: string) => string[]): Errors {
   for (const label of name.split('.')) {
     const errors = errorsOf(label);

@@ -8,7 +8,7 @@ export function replaceAll(object: KubeObject, source: object): void {
   Object.assign(object, source);
 }
 
-/** Through these subresources others report on an object. They never change what is wanted of it. */
+/** Whether the subresource reports on an object. Such subresources never change the desired state. */
 export function isReport(subresource: string | undefined): subresource is 'status' | 'approval' {
   return subresource === 'status' || subresource === 'approval';
 }

@@ -46,7 +46,7 @@ export interface Table {
 export interface TablePrinter<T extends KubeObject> {
   readonly columns: readonly ColumnDefinition[];
   cells(object: T, nowMs: number): Cell[];
-  /** The order of the rows, if it is not that of the list. */
+  /** Sorts the rows. Without it, they keep the order of the list. */
   order?(a: T, b: T): number;
   /** Conditions of the row. For Completed, kubectl greys it out. */
   conditions?(object: T): RowCondition[];
@@ -110,7 +110,7 @@ export function partialMetadata(metadata: ObjectMeta): object {
 
 const SHOWN_MAX = 3;
 
-/** The first three values and the number of further ones. */
+/** Shows the first three values, and how many more there are. */
 export function shortened(values: readonly string[], empty: string): string {
   if (values.length === 0) return empty;
   const more = values.length - SHOWN_MAX;

@@ -1,6 +1,6 @@
 /**
- * The defaults and the validation of the sources that volumes of pods and PersistentVolumes have in common. Most belong to drivers that
- * Kubernetes no longer has itself; their fields are still checked.
+ * Defaults and validation of the volume sources that pods and PersistentVolumes share. Most belong to in-tree drivers that Kubernetes has
+ * removed, but their fields are still validated.
  */
 import { isIP } from 'node:net';
 import { invalid, notSupported, required, tooLong } from '../../field-errors.ts';
@@ -13,7 +13,7 @@ type AnySource = Volume | PersistentVolumeSpec;
 type Source<Kind extends keyof (Volume | PersistentVolumeSpec)> = NonNullable<AnySource[Kind]>;
 
 export interface SourceOwner {
-  /** Secrets of a PersistentVolume also name their namespace, as the volume has none. */
+  /** A PersistentVolume is cluster-scoped, so its Secret references include a namespace. */
   readonly isPersistent: boolean;
   readonly name: string;
 }
@@ -84,7 +84,7 @@ function* inByte(field: string, value: number | undefined, least = 0): Errors {
 
 function validateDisk(id: 'volumeID' | 'pdName') {
   return function* (source: Fields<typeof id> & { partition?: number | undefined }, path: string): Errors {
-    // Upstream calls a Google disk by the older name.
+    // Upstream uses the old field name of GCE disks in this path.
     const at = id === 'pdName' ? path.replace(/gcePersistentDisk$/, 'persistentDisk') : path;
     if (isMissing(source[id])) yield required(`${at}.${id}`);
     yield* inByte(`${at}.partition`, source.partition, 1);

@@ -7,7 +7,7 @@ export function onCreate<T extends KubeObject>(
   return (object, old) => (old === undefined ? warn(object) : []);
 }
 
-/** Controllers write the status of these kinds all the time, which is no reason to warn of the specification again. */
+/** Only warns when the spec changes. Controllers update the status of these kinds often, and should not get the warnings each time. */
 export function onNewSpec<T extends KubeObject>(
   warn: (object: T, isNew: boolean) => Iterable<string>,
 ): (object: T, old?: KubeObject) => Iterable<string> {

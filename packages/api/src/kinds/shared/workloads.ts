@@ -1,4 +1,4 @@
-/** What the kinds that keep pods running share: the template with its selector, the counters of the status, columns, and the scale. */
+/** Code that the workload kinds share: the pod template and its selector, status counters, table columns, and the scale subresource. */
 import { type FieldError, forbidden, invalid, notSupported, required } from '../../field-errors.ts';
 import type {
   Deployment,
@@ -56,7 +56,7 @@ export function* validateTemplateLabels(
 ): Errors {
   if (selector !== undefined && (isEmptySelector(selector) || hasErrors(selector))) return;
   const labels = template.metadata?.labels;
-  // No selector matches nothing.
+  // A missing selector matches nothing.
   if (selector !== undefined && labelSelectorMatcher(selector).matches(labels)) return;
   yield invalid(`${path}.metadata.labels`, labels ?? null, '`selector` does not match template `labels`');
 }
@@ -86,7 +86,7 @@ interface Replicated {
   readonly template: PodTemplateSpec | undefined;
 }
 
-/** Also for replica sets, which upstream calls deployments here. Behind a selector that cannot be used, the template is not examined. */
+/** Also used for ReplicaSets, which upstream's message calls deployments. The template is not validated if the selector is invalid. */
 export function* validateReplicaTemplate({ selector, template }: Replicated): Errors {
   const isUsable = yield* validateWorkloadSelector(selector, 'deployment', 'spec.selector');
   const owner = { kind: 'ReplicaSet', selector };
@@ -109,7 +109,7 @@ const REPLICA_SET: Counters<NonNullable<ReplicaSet['status']>> = [
   'terminatingReplicas',
 ];
 
-/** ReplicationControllers report the same. */
+/** Also used for ReplicationControllers. */
 export function* validateReplicaSetStatus({
   status = { replicas: 0 },
 }: ReplicaSet | ReplicationController): Errors {
@@ -153,7 +153,7 @@ export function* availableAreReady(
 
 type WithCollisions = { readonly collisionCount?: number | undefined } | undefined;
 
-/** Names of revisions are made with this number, so a smaller one would repeat names. */
+/** The count cannot decrease, because revision names are derived from it and would repeat. */
 export function* collisionCountKept(status: WithCollisions, old: WithCollisions): Errors {
   if (old?.collisionCount === undefined) return;
   const count = status?.collisionCount;

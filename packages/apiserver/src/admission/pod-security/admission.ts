@@ -27,7 +27,7 @@ const AUDIT_PREFIX = 'pod-security.kubernetes.io/';
 const PODS_TO_CHECK_MAX = 3000;
 
 /**
- * Enforces the Pod Security Standards according to the labels of the namespace. Pods that violate them are refused; for workloads that
+ * Enforces the Pod Security Standards according to the labels of the namespace. Pods that violate them are rejected; for workloads that
  * would create such pods there is a warning.
  */
 export function podSecurity(lookup: Lookup, defaults?: PodSecurityDefaults): AdmissionPlugin {
@@ -67,7 +67,7 @@ function isExempted(attributes: Attributes, spec: Pod['spec'], { defaults }: Set
   return why !== undefined;
 }
 
-/** When the level becomes stricter, warns about the running pods that it would refuse. */
+/** When the level becomes stricter, warns about the running pods that it would reject. */
 function checkNamespace(attributes: Attributes, settings: Settings): void {
   const { object, old, name, warn } = attributes;
   const now = policyOf(object?.metadata.labels, settings.defaults?.labels);
@@ -106,7 +106,7 @@ function existingViolations(pods: readonly Pod[], namespace: string, level: Leve
   return [...texts, ...found.toSorted()];
 }
 
-/** Pods of one controller are similar, so one of each comes first in case there are too many to check. */
+/** Moves one pod of each controller to the front, in case there are too many pods to check. A controller's pods are all similar. */
 function firstOfEach(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();
   const [firsts, others]: [Pod[], Pod[]] = [[], []];
@@ -167,7 +167,7 @@ async function namespacePolicy(
   return { policy, wrong: wrong.length === 0 ? undefined : fieldErrorsMessage(wrong) };
 }
 
-/** Reports violations of the other two modes: to the audit log, and as warnings. */
+/** Reports violations of the `audit` and `warn` modes. */
 function report(
   attributes: Attributes,
   { policy, wrong }: NamespacePolicy,
@@ -183,7 +183,7 @@ function report(
   if (warned.length > 0) attributes.warn(tell(policy.warn, warned));
 }
 
-/** Hardly anything else of a running pod can change. */
+/** Only images are compared, because almost nothing else in a running pod can change. */
 function hasNewImages({ spec }: Pod, { spec: before }: Pod): boolean {
   return (['containers', 'initContainers', 'ephemeralContainers'] as const).some((list) => {
     const old = new Map((before[list] ?? []).map(({ name, image }) => [name, image]));

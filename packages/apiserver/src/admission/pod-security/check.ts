@@ -33,7 +33,7 @@ export function containersOf({ spec }: PodLike): Container[] {
   ];
 }
 
-/** The names of the containers whose security context is like this. */
+/** The names of the containers whose security context matches the predicate. */
 export function containersWith(
   pod: PodLike,
   isMeant: (context: NonNullable<Container['securityContext']>) => boolean,
@@ -62,7 +62,7 @@ export function sortedSet(texts: readonly string[]): string[] {
 
 type AnyContext = NonNullable<PodSpec['securityContext'] | Container['securityContext']>;
 
-/** Whether the pod has such a security context, and which containers do: `pod`, `containers "a", "b"`. */
+/** Lists the pod and the containers whose security context matches, for example `pod` and `containers "a", "b"`. */
 export function settersOf(pod: PodLike, isMeant: (context: AnyContext) => boolean): string[] {
   const names = containersWith(pod, isMeant);
   const ofPod = isMeant(pod.spec.securityContext ?? {}) ? ['pod'] : [];
@@ -73,7 +73,7 @@ export function contextsOf(pod: PodLike): AnyContext[] {
   return [pod.spec, ...containersOf(pod)].map(({ securityContext }) => securityContext ?? {});
 }
 
-/** Finds the containers, or the pod itself, whose profile is neither the runtime's nor one of the node, and the types of these. */
+/** Finds the pod or containers whose profile type is neither RuntimeDefault nor Localhost, and returns them with those types. */
 export function forbiddenProfiles(pod: PodLike, field: 'appArmorProfile' | 'seccompProfile') {
   const isBad = ({ [field]: profile }: AnyContext) =>
     profile?.type !== undefined && profile.type !== 'RuntimeDefault' && profile.type !== 'Localhost';

@@ -17,7 +17,7 @@ const hardened = {
   runAsNonRoot: true,
   seccompProfile: { type: 'RuntimeDefault' },
 };
-const judged = (spec: object, level: Level, minor: number | 'latest' = 'latest', annotations = {}) =>
+const violations = (spec: object, level: Level, minor: number | 'latest' = 'latest', annotations = {}) =>
   detailText(
     violationsOf({ annotations, spec: { containers: [container(hardened)], ...spec } }, { level, minor }),
   );
@@ -81,8 +81,8 @@ const BASELINE: readonly [string, object, string][] = [
   ],
 ];
 
-test('S5 every baseline check names what it forbids, and a hardened pod passes all levels', () => {
-  for (const [id, spec, wanted] of BASELINE) assert.equal(judged(spec, 'baseline'), wanted, id);
+test('S5 each baseline check reports its violation, and a hardened pod passes all levels', () => {
+  for (const [id, spec, wanted] of BASELINE) assert.equal(violations(spec, 'baseline'), wanted, id);
   assert.deepEqual(
     checks
       .filter(({ level }) => level === 'baseline')
@@ -90,13 +90,13 @@ test('S5 every baseline check names what it forbids, and a hardened pod passes a
       .toSorted(),
     BASELINE.map(([id]) => id).toSorted(),
   );
-  assert.equal(judged({}, 'restricted'), '');
-  for (const [, spec] of BASELINE) assert.equal(judged(spec, 'privileged'), '');
+  assert.equal(violations({}, 'restricted'), '');
+  for (const [, spec] of BASELINE) assert.equal(violations(spec, 'privileged'), '');
 });
 
-test('S5 the restricted level wants each protection to be asked for', () => {
+test('S5 the restricted level requires each protection to be set explicitly', () => {
   assert.equal(
-    judged({ containers: [container()] }, 'restricted'),
+    violations({ containers: [container()] }, 'restricted'),
     'allowPrivilegeEscalation != false (container "c" must set securityContext.allowPrivilegeEscalation=false), ' +
       'unrestricted capabilities (container "c" must set securityContext.capabilities.drop=["ALL"]), ' +
       'runAsNonRoot != true (pod or container "c" must set securityContext.runAsNonRoot=true), ' +
@@ -107,30 +107,34 @@ test('S5 the restricted level wants each protection to be asked for', () => {
     { name: 'w', emptyDir: {} },
   ];
   assert.equal(
-    judged({ volumes }, 'restricted'),
+    violations({ volumes }, 'restricted'),
     'restricted volume types (volume "v" uses restricted volume type "hostPath")',
   );
   assert.equal(
-    judged({ securityContext: { runAsUser: 0 } }, 'restricted'),
+    violations({ securityContext: { runAsUser: 0 } }, 'restricted'),
     'runAsUser=0 (pod must not set runAsUser=0)',
   );
 });
 
-test('a version asked for judges as that version did', () => {
+test('a pinned policy version applies the checks of that version', () => {
   const sysctls = [{ name: 'net.ipv4.tcp_rmem', value: '1' }];
   assert.equal(
-    judged({ securityContext: { sysctls } }, 'baseline', 31),
+    violations({ securityContext: { sysctls } }, 'baseline', 31),
     'forbidden sysctls (net.ipv4.tcp_rmem)',
   );
-  assert.equal(judged({ securityContext: { sysctls } }, 'baseline', 32), '');
+  assert.equal(violations({ securityContext: { sysctls } }, 'baseline', 32), '');
   assert.equal(
-    judged({ os: { name: 'windows' }, containers: [container({ runAsNonRoot: true })] }, 'restricted', 25),
+    violations(
+      { os: { name: 'windows' }, containers: [container({ runAsNonRoot: true })] },
+      'restricted',
+      25,
+    ),
     '',
   );
-  assert.equal(judged({ containers: [container({ runAsNonRoot: true })] }, 'restricted', 7), '');
+  assert.equal(violations({ containers: [container({ runAsNonRoot: true })] }, 'restricted', 7), '');
 });
 
-test('a namespace’s labels enforce, warn of workloads, and say which running pods a stricter level would refuse', async (t) => {
+test('namespace labels enforce a level, warn about workloads, and report running pods that violate a stricter level', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   await api.namespace('web');

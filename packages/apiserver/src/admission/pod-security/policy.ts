@@ -31,7 +31,10 @@ export interface PodSecurityDefaults {
   };
 }
 
-/** Reads the labels of a namespace. An invalid label is an error. It counts as the strictest level for `enforce`, and otherwise as none. */
+/**
+ * Reads the labels of a namespace. An invalid label is reported as an error, and is treated as `restricted` for `enforce` and as
+ * `privileged` for the other modes.
+ */
 export function policyOf(
   labels: Labels | undefined,
   defaults: Labels = {},
@@ -43,7 +46,7 @@ export function policyOf(
   const enforce = read('enforce', 'restricted');
   const audit = read('audit', 'privileged');
   let warn = read('warn', 'privileged');
-  // If pods are enforced, there are also warnings for workloads that would create violating pods, unless the namespace has another setting.
+  // `warn` defaults to the `enforce` level, so that users are warned about workloads whose pods would be rejected.
   const isValid = LEVELS.some((level) => level === labels?.[`${LABEL_PREFIX}enforce`]);
   if (
     labels?.[`${LABEL_PREFIX}warn`] === undefined &&

@@ -26,7 +26,7 @@ export const admissionConfiguration: AdmissionPlugin = {
       return;
     if (operation !== 'CREATE' && operation !== 'UPDATE') return;
     const found = problemsOf(resource.resource, object);
-    // Stored objects with errors stay valid, so that other parts of them can still be changed.
+    // An update is accepted if it has the same errors as the stored object, so that other fields can still be changed.
     const isKept = old !== undefined && semanticEqual(problemsOf(resource.resource, old), found);
     if (found.length > 0 && !isKept) throw errors.invalid(resource, shownName(attributes), found);
   },

@@ -57,7 +57,7 @@ suite('how admission policies are evaluated', () => {
     ...more,
   });
 
-  test('an error names its expression, and running out of budget ends the evaluation', async () => {
+  test('an error names its expression, and exceeding the cost budget stops the evaluation', async () => {
     const missing = "expression 'object.data.x == 'y'' resulted in error: no such key: data";
     const matchConditions = [{ name: 'x', expression: "object.data.x == 'y'" }];
     await having('validating', [[{ matchConditions, validations: [{ expression: 'true' }] }]], async () => {
@@ -76,7 +76,7 @@ suite('how admission policies are evaluated', () => {
     );
   });
 
-  test('a policy about an unknown kind of parameters refuses by itself, unless its failures are ignored', async () => {
+  test('a policy with an unknown paramKind denies requests, unless its failure policy is Ignore', async () => {
     const paramKind = { apiVersion: 'rules.example.com/v1', kind: 'Limit' };
     const validations = [{ expression: 'true' }];
     await having('validating', [[{ paramKind, validations }]], async () => {
@@ -91,7 +91,7 @@ suite('how admission policies are evaluated', () => {
     });
   });
 
-  test('each selected parameter is evaluated, and finding none is what the binding says', async () => {
+  test('a policy is evaluated for each selected parameter, and parameterNotFoundAction applies if there is none', async () => {
     for (const [name, data] of Object.entries({ one: '1', two: '2' }))
       await api.make(CONFIG_MAPS, { metadata: { name, labels: { role: 'limit' } }, data: { most: data } });
     const paramKind = { apiVersion: 'v1', kind: 'ConfigMap' };
@@ -112,7 +112,7 @@ suite('how admission policies are evaluated', () => {
       });
   });
 
-  test('a Namespace has no namespace object, but its own name as namespace', async () => {
+  test('for a Namespace, namespaceObject is not set and request.namespace is its own name', async () => {
     const expression = 'namespaceObject == null && request.namespace == object.metadata.name';
     const spec = { matchConstraints: matchConstraints('namespaces'), validations: [{ expression }] };
     await having('validating', [[spec]], async () => {
@@ -122,7 +122,7 @@ suite('how admission policies are evaluated', () => {
     });
   });
 
-  test('match conditions of a mutating policy are asked once, before its first mutation', async () => {
+  test("a mutating policy's match conditions are evaluated once, before its first mutation", async () => {
     const matchConditions = [{ name: 'bare', expression: '!has(object.metadata.labels)' }];
     const both = mutation([label('a', "'1'"), label('b', 'object.metadata.labels.a')], { matchConditions });
     await having('mutating', [[both]], async () => {
@@ -130,7 +130,7 @@ suite('how admission policies are evaluated', () => {
     });
   });
 
-  test('a mutating policy sees what later ones change, if it asks for that', async () => {
+  test('a mutating policy with reinvocationPolicy IfNeeded sees the changes of later policies', async () => {
     const data = { applyConfiguration: { expression: "Object{data: Object.data{x: 'y'}}" } };
     const later = mutation([{ patchType: 'ApplyConfiguration', ...data }]);
     for (const [reinvocationPolicy, seen] of [
@@ -145,7 +145,7 @@ suite('how admission policies are evaluated', () => {
     }
   });
 
-  test('each result of a policy is counted, with what its binding does about it', async () => {
+  test("metrics count each policy result with its binding's action", async () => {
     const validations = [{ expression: "object.data.x == 'y'" }];
     const actions = { validationActions: ['Warn', 'Audit'] };
     await having('validating', [[{ validations }, actions]], async () => {
@@ -203,7 +203,7 @@ suite('how admission policies are evaluated', () => {
     });
   });
 
-  test('a failed test operation skips the patch; other failures refuse the write with their reason', async () => {
+  test('a failed test operation skips the patch; other failures reject the write with their reason', async () => {
     const tested = patch(
       "[JSONPatch{op: 'test', path: '/data/x', value: '1'}, JSONPatch{op: 'add', path: '/data/y', value: '2'}]",
     );

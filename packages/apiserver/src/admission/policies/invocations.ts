@@ -38,7 +38,7 @@ interface Binding extends KubeObject {
 export interface Invocation<P, B> {
   readonly policy: P;
   readonly binding: B;
-  /** The version of the resource that the policy is about. */
+  /** The version of the resource that the policy matched. */
   readonly resource: ServedResource;
   /** One object for each evaluation. A policy without parameters is evaluated once with `undefined`. */
   readonly params: readonly (KubeObject | undefined)[];

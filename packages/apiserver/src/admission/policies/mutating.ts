@@ -47,7 +47,7 @@ export function mutatingPolicies(deps: PolicyDeps): AdmissionPlugin {
   };
 }
 
-/** `reason`: that of the refusal, if it is the first failure. */
+/** `reason` becomes the reason of the Status if this is the first failure. */
 type Failure = Misconfigured<Policy, Binding> & { readonly reason?: 'Invalid' };
 
 interface Run {
@@ -75,7 +75,7 @@ async function mutate(
   try {
     compiled = compiledMutation(policy);
     const input = new ExpressionInput(await viewAs(attributes, resource), authorizer, namespace);
-    // Asked once: the first mutation may make a condition false that was true for the object as it came.
+    // Match conditions are evaluated only once, against the object as it was before this policy's mutations.
     const scope = input.variables(param, compiled.variables);
     if (!(await conditionsHold(compiled.conditions, input, scope))) return [];
   } catch (error) {
@@ -108,7 +108,7 @@ async function mutate(
   return failures;
 }
 
-/** A failed `test` operation is no error: it only means that the patch does not apply to this object. */
+/** A failed `test` operation is not an error. It only means that the patch does not apply to this object. */
 function patchedBy(_view: Attributes, object: KubeObject, patch: unknown): KubeObject {
   try {
     return jsonPatch(object, patch);
@@ -142,7 +142,9 @@ function applied({ resource }: Attributes, object: KubeObject, configuration: un
   return merged;
 }
 
-/** The first failure explains the refusal, and all of them are listed as causes. Policies may choose to ignore theirs. */
+/**
+ * The first failure becomes the message, and all failures are listed as causes. Those of policies with `failurePolicy: Ignore` are skipped.
+ */
 function refuse(attributes: Attributes, failures: readonly Failure[]): void {
   const counted = failures.filter(({ policy }) => policy.spec?.failurePolicy !== 'Ignore');
   const messages = counted.map(({ policy, binding, problem }) => {

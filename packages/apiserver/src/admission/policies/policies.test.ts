@@ -54,7 +54,7 @@ suite('admission policies', () => {
   const create = (name: string, replicas?: number, labels?: object) =>
     api.ask('POST /apis/apps/v1/namespaces/shop/deployments', { body: deployment(name, replicas, labels) });
 
-  test('expressions decide, with parameters, variables and messages of their own', async () => {
+  test('validations can use parameters, variables and custom messages', async () => {
     await api.make('/api/v1/namespaces/shop/configmaps', {
       metadata: { name: 'max' },
       data: { replicas: '3' },
@@ -88,7 +88,7 @@ suite('admission policies', () => {
     );
   });
 
-  test('scaling is judged as a Scale: by rules for the subresource only', async () => {
+  test('scaling is validated as a Scale, and only matches rules for that subresource', async () => {
     const merge = 'application/merge-patch+json';
     const scale = () =>
       api.ask('PATCH /apis/apps/v1/namespaces/shop/deployments/small/scale', {
@@ -114,7 +114,7 @@ suite('admission policies', () => {
     );
   });
 
-  test('a binding may warn only, and chooses by namespace labels', async () => {
+  test('a binding can warn instead of denying, and can select by namespace labels', async () => {
     const spec = {
       matchConstraints: deployments,
       validations: [{ expression: "'team' in object.metadata.labels", message: 'whose is it?' }],
@@ -132,7 +132,7 @@ suite('admission policies', () => {
     });
   });
 
-  test('policies ask the authorizer, and fail closed when an expression fails', async () => {
+  test('policies can call the authorizer, and fail closed when an expression fails', async () => {
     const spec = {
       matchConstraints: deployments,
       validations: [
@@ -192,7 +192,7 @@ suite('admission policies', () => {
     });
   });
 
-  test('what does not compile is refused; what does not fit the kinds it is for is told in the status', async () => {
+  test('policies that do not compile are rejected, and type errors are reported in the status', async () => {
     const wrong = { matchConstraints: deployments, validations: [{ expression: 'object.spec.replicas <' }] };
     const refused = await api.ask(`POST ${GROUP}/validatingadmissionpolicies`, {
       body: { metadata: { name: 'w' }, spec: wrong },
@@ -263,7 +263,7 @@ suite('admission policies', () => {
     );
   });
 
-  test('policies see and change a write by another version in the version that they name', async () => {
+  test('policies see and mutate objects in the version that their rules name', async () => {
     const newer = {
       apiGroups: ['autoscaling'],
       apiVersions: ['v2'],

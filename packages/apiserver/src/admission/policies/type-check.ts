@@ -23,7 +23,7 @@ import type { Storage } from '../../registry/create-storage.ts';
 import { environmentOf, type ExpressionScope } from '../expressions.ts';
 import type { AdmissionPlugin } from '../plugin.ts';
 
-/** Upstream's limit of kinds that are checked for one policy. */
+/** Upstream's limit on the number of kinds that are checked for one policy. */
 const KINDS_MAX = 10;
 const POLICIES = 'validatingadmissionpolicies.admissionregistration.k8s.io';
 

@@ -105,7 +105,7 @@ export function* conditionErrors(
   }
 }
 
-/** Whether the expression compiles, and has one of these types if there are any. */
+/** Checks that the expression compiles and, if types are given, returns one of them. */
 export function* expressionErrors(
   environment: Environment,
   source: string | undefined,

@@ -13,7 +13,7 @@ import { mutatingPolicyErrors, validatingBindingErrors, validatingPolicyErrors }
 const texts = (errors: Iterable<FieldError>): string[] => [...errors].map(fieldErrorMessage);
 const RULE = { operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] };
 
-test('a webhook is refused with the field and the text that upstream gives', () => {
+test("an invalid webhook is rejected with upstream's field path and message", () => {
   const good = {
     name: 'a.example.com',
     clientConfig: { url: 'https://hook.example/a' },
@@ -50,7 +50,7 @@ test('a webhook is refused with the field and the text that upstream gives', () 
   assert.match(names[2] ?? '', /matchConditions\[2\].name: Invalid value: "a b": name part must consist/);
 });
 
-test('a policy is refused with the field and the text that upstream gives', () => {
+test("an invalid policy is rejected with upstream's field path and message", () => {
   const matchConstraints = { resourceRules: [RULE] };
   const errorsOf = (spec: object): string[] =>
     texts(
@@ -94,7 +94,7 @@ test('a policy is refused with the field and the text that upstream gives', () =
   ]);
 });
 
-test('a binding names its parameters in one way, and says what to do without them', () => {
+test('a paramRef needs either a name or a selector, and a parameterNotFoundAction', () => {
   const errorsOf = (spec: object): string[] =>
     texts(
       validatingBindingErrors({

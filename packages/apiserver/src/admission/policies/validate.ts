@@ -35,7 +35,7 @@ const WORDS_OF_CEL = new Set(
 
 type Spec = NonNullable<ValidatingAdmissionPolicy['spec'] | MutatingAdmissionPolicy['spec']>;
 
-/** What both kinds of policies have. */
+/** Validates the fields that mutating and validating policies share. */
 function* commonErrors(spec: Spec): Errors {
   const { failurePolicy, paramKind, matchConstraints, matchConditions } = spec;
   yield* optionalOneOf('spec.failurePolicy', failurePolicy, ['Fail', 'Ignore']);

@@ -152,8 +152,8 @@ class PolicyResults {
   publish(): void {
     for (const [key, texts] of this.#annotations) this.#attributes.annotate(key, [...texts].join(', '));
     if (this.#failures.length === 0) return;
-    const told = JSON.stringify(this.#failures.slice(0, FAILURES_MAX));
-    this.#attributes.annotate('validation.policy.admission.k8s.io/validation_failure', told);
+    const details = JSON.stringify(this.#failures.slice(0, FAILURES_MAX));
+    this.#attributes.annotate('validation.policy.admission.k8s.io/validation_failure', details);
   }
 
   /** The result of a message expression is only used if it is one short line. */
@@ -197,8 +197,8 @@ class PolicyResults {
       this.#attributes.warn(`Validation failed for ${who}: ${message}`);
     }
     if (actions.includes('Audit')) {
-      const told = { message, policy: policyName, binding: bindingName, expressionIndex: index };
-      this.#failures.push({ ...told, validationActions: actions });
+      const details = { message, policy: policyName, binding: bindingName, expressionIndex: index };
+      this.#failures.push({ ...details, validationActions: actions });
     }
   }
 }
@@ -207,7 +207,7 @@ function notText({ source }: Program): string {
   return `valueExpression '${source}' resulted in an unsupported return type. Return type must be either string or null.`;
 }
 
-/** Throws errors that the expression has not caused. */
+/** Rethrows errors that do not come from the expression. */
 export function evaluationProblem(error: unknown): string {
   if (error instanceof EvaluationError) return errorMessage(error);
   throw error;

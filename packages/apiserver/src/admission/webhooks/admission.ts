@@ -13,7 +13,7 @@ import { changeThrough } from '../equivalents.ts';
 import type { AdmissionPlugin, Attributes } from '../plugin.ts';
 import { CallError, callWebhook, Denial } from './call.ts';
 import type { WebhookClient } from './client.ts';
-import { type Hook, hooksOf, wantsToSee } from './hook.ts';
+import { type Hook, hooksOf, matchingView } from './hook.ts';
 import { timeLeftMs } from './time-left.ts';
 import type { RejectionCause, AdmissionMetrics } from '../metrics.ts';
 
@@ -35,7 +35,7 @@ export function mutatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
       const repeats = round.repeatsOf('MutatingAdmissionWebhook');
       repeats.begin(attributes.object);
       for (const [index, hook] of hooksOf(lookup.list(MutatingWebhookConfiguration)).entries()) {
-        const view = await wantsToSee(hook, attributes, { ...deps, type: 'admit' });
+        const view = await matchingView(hook, attributes, { ...deps, type: 'admit' });
         if (view === undefined) continue;
         const id = `${hook.configuration}/${hook.webhook.name}`;
         if (repeats.isSkipped(id)) continue;
@@ -47,7 +47,7 @@ export function mutatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
   };
 }
 
-/** Returns whether the webhook has changed the object. `place`: which call it is, for the audit event. */
+/** Returns whether the webhook changed the object. `place` identifies the call in the audit event. */
 async function mutate(
   hook: Hook,
   attributes: Attributes,
@@ -57,16 +57,16 @@ async function mutate(
   const { configuration, webhook } = hook;
   let mutated = false;
   try {
-    await judged(hook, attributes, { ...deps, type: 'admit', place }, async () => {
+    await runHook(hook, attributes, { ...deps, type: 'admit', place }, async () => {
       const patch = await callWebhook(webhook, attributes, { ...deps, isMutating: true });
       if (patch.length === 0) return;
       mutated = await applyPatch(webhook.name, attributes, patch);
-      const told = { configuration, webhook: webhook.name, patch, patchType: 'JSONPatch' };
-      attributes.annotate(`patch.webhook.admission.k8s.io/${place}`, JSON.stringify(told));
+      const details = { configuration, webhook: webhook.name, patch, patchType: 'JSONPatch' };
+      attributes.annotate(`patch.webhook.admission.k8s.io/${place}`, JSON.stringify(details));
     });
   } finally {
-    const told = { configuration, webhook: webhook.name, mutated };
-    attributes.annotate(`mutation.webhook.admission.k8s.io/${place}`, JSON.stringify(told));
+    const details = { configuration, webhook: webhook.name, mutated };
+    attributes.annotate(`mutation.webhook.admission.k8s.io/${place}`, JSON.stringify(details));
   }
   return mutated;
 }
@@ -81,7 +81,7 @@ async function applyPatch(name: string, attributes: Attributes, patch: readonly 
   try {
     patched = jsonPatch(object, patch);
   } catch (error) {
-    // The response to a patch request hides the reason, but whoever wrote the webhook has to know it.
+    // PATCH responses normally hide the cause, but the webhook's author needs to see it.
     const { cause = error } = error as Error;
     throw errors.internalError(errorMessage(cause));
   }
@@ -90,7 +90,7 @@ async function applyPatch(name: string, attributes: Attributes, patch: readonly 
   return true;
 }
 
-/** Calls all webhooks at the same time. The write is refused if one of them refuses it. */
+/** Calls all webhooks concurrently. The write is rejected if any of them denies it. */
 export function validatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
   const { lookup } = deps;
   return {
@@ -99,11 +99,11 @@ export function validatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
       if (lookup.cache(ValidatingWebhookConfiguration).size === 0 || isExempt(attributes)) return;
       const wanted: [Hook, Attributes][] = [];
       for (const hook of hooksOf(lookup.list(ValidatingWebhookConfiguration))) {
-        const view = await wantsToSee(hook, attributes, { ...deps, type: 'validating' });
+        const view = await matchingView(hook, attributes, { ...deps, type: 'validating' });
         if (view !== undefined) wanted.push([hook, view]);
       }
       const asked = wanted.map(([hook, view], index) =>
-        judged(hook, view, { ...deps, type: 'validating', place: `round_0_index_${index}` }, () =>
+        runHook(hook, view, { ...deps, type: 'validating', place: `round_0_index_${index}` }, () =>
           callWebhook(hook.webhook, view, { ...deps, isMutating: false }),
         ),
       );
@@ -113,8 +113,8 @@ export function validatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
   };
 }
 
-/** Runs a call, measures it, and throws unless the webhook's failure policy ignores that it has failed. */
-async function judged(
+/** Runs a call and records its metrics. Rethrows a failure unless the webhook's failure policy is Ignore. */
+async function runHook(
   { webhook }: Hook,
   attributes: Attributes,
   deps: WebhookDeps & { readonly type: 'admit' | 'validating'; readonly place: string },
@@ -147,7 +147,7 @@ async function judged(
   }
 }
 
-/** Upstream's labels for a call that did not end well. */
+/** Upstream's metric labels for a failed call. */
 function causeOf(error: unknown): { readonly code: number; readonly cause: RejectionCause } {
   if (error instanceof CallError) return { code: error.code, cause: 'calling_webhook_error' };
   if (error instanceof Denial) return { code: error.answer.code, cause: 'no_error' };

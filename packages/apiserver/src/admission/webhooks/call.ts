@@ -10,7 +10,7 @@ import { decodingProblem, reviewOf, reviewVersion, verified } from './review.ts'
 const TIMEOUT_SECONDS = 10;
 const CODE_MAX = 999;
 
-/** The call to the webhook has failed, or its answer is invalid. The failure policy decides what happens. `code` is for the metrics. */
+/** The webhook call failed or returned an invalid response. The failure policy decides what happens next. `code` is for the metrics. */
 export class CallError extends Error {
   readonly code: number;
 
@@ -20,7 +20,7 @@ export class CallError extends Error {
   }
 }
 
-/** The webhook has refused the write. */
+/** The webhook denied the write. */
 export class Denial extends Error {
   readonly answer: ApiError;
 
@@ -31,7 +31,7 @@ export class Denial extends Error {
 }
 
 /**
- * Calls a webhook and returns the JSON patch of a mutating one. Throws CallError, Denial, or an ApiError if the server itself refuses the
+ * Calls a webhook and returns the JSON patch of a mutating one. Throws CallError, Denial, or an ApiError if the server itself rejects the
  * write.
  */
 export async function callWebhook(
@@ -87,7 +87,7 @@ function decodedPatch(name: string, text: string): readonly unknown[] {
   try {
     const patch: unknown = JSON.parse(Buffer.from(text, 'base64').toString());
     if (Array.isArray(patch)) return patch;
-    // Go's encoding of a list without elements, which webhooks send when there is nothing to change.
+    // Go encodes an empty list as null, which webhooks send when there is nothing to change.
     if (patch === null) return [];
   } catch (error) {
     why = errorMessage(error);
@@ -100,7 +100,7 @@ function denial(webhook: string, status: Partial<Status>): ApiError {
   const why = status.message || status.reason;
   const message = why ? `${denied}: ${why}` : `${denied} without explanation`;
   const given = Number.isInteger(status.code) ? Number(status.code) : 0;
-  // HTTP has no codes above these.
+  // Codes above the maximum are not valid in HTTP.
   const code = given > CODE_MAX ? 500 : Math.max(given, 400);
   const error = apiErrorFrom({ ...status, code, message });
   // The reason is only set if the webhook gave one, and not derived from the code.

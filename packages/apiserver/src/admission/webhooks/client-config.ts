@@ -1,4 +1,4 @@
-/** Upstream's checks of how a webhook is reached, for admission webhooks and for those that convert custom resources. */
+/** Upstream's validation of `clientConfig`, for admission webhooks and conversion webhooks. */
 import { X509Certificate } from 'node:crypto';
 import {
   dns1123SubdomainErrors,
@@ -24,7 +24,7 @@ export function* clientConfigErrors(
 }
 
 function* urlErrors(url: string, field: string): Generator<FieldError> {
-  // Go accepts texts without a scheme or a host as URLs, and names what is missing.
+  // Go parses URLs without a scheme or host, and upstream then reports which part is missing.
   const parts =
     /^(?:([A-Za-z][\w+.-]*):)?(?:\/\/(?:([^/?#@]*)@)?([^/?#]*))?[^?#]*(?:\?([^#]*))?(?:#(.*))?$/s.exec(url);
   const [, scheme = '', user, host = '', query = '', fragment = ''] = parts ?? [];
@@ -61,7 +61,7 @@ function* serviceErrors(
   }
 }
 
-/** Why no authority can be read from a bundle; undefined if there is one. */
+/** Returns the reason why the bundle contains no usable CA certificate, or undefined if it has one. */
 export function caBundleProblem(caBundle: string): string | undefined {
   const pem = Buffer.from(caBundle, 'base64').toString();
   const problem = 'unable to load root certificates: ';

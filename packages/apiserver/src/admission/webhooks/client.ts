@@ -16,7 +16,7 @@ interface Answer {
   readonly text: string;
 }
 
-/** Sends JSON to webhooks over TLS by POST. Connections are kept open. */
+/** Posts JSON to webhooks over TLS, using keep-alive connections. */
 export class WebhookClient {
   readonly #deps: { readonly dial: DialService; readonly clock: Clock };
   /** Keyed by everything on which a connection depends. If there are too many, the oldest is closed. */
@@ -34,9 +34,9 @@ export class WebhookClient {
     url.searchParams.set('timeout', `${Math.ceil(timeoutSeconds)}s`);
     const signal = AbortSignal.timeout(Math.ceil(timeoutSeconds * 1000));
     // For a URL, the scheme's default port is left out of the address. For a Service, Kubernetes always includes it.
-    const told =
+    const shownUrl =
       config.service !== undefined && url.port === '' ? url.href.replace('.svc/', '.svc:443/') : url.href;
-    const failed = (why: string) => new Error(`failed to call webhook: Post "${told}": ${why}`);
+    const failed = (why: string) => new Error(`failed to call webhook: Post "${shownUrl}": ${why}`);
     let answer: Answer;
     try {
       answer = await this.#send(url, config, body, signal);
@@ -85,7 +85,7 @@ export class WebhookClient {
     ]);
     const known = this.#agents.get(key);
     if (known !== undefined) return known;
-    // Without a bundle, the public authorities are trusted.
+    // Without a CA bundle, the default trust roots are used.
     const options = caBundle === undefined ? {} : { ca: Buffer.from(caBundle, 'base64').toString() };
     const agent =
       service === undefined

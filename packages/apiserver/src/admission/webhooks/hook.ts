@@ -36,7 +36,7 @@ const conditionsOf = oncePer((webhook: AnyWebhook) => compileAll(environmentOf({
  * The write in the version that this webhook's rules name; undefined if the webhook is not called for it.
  * Throws 403 if its match conditions fail and the failure policy does not ignore that.
  */
-export async function wantsToSee(
+export async function matchingView(
   { webhook }: Hook,
   attributes: Attributes,
   deps: MatchingDeps & {

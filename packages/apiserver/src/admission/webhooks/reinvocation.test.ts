@@ -41,7 +41,7 @@ const never = { reinvocationPolicy: 'Never' };
 const CASES: readonly Case[] = [
   { title: 'nobody has changed anything', webhooks: ['nothing'], calls: ['nothing'] },
   {
-    title: 'a change of its own is no reason',
+    title: 'its own change does not cause reinvocation',
     webhooks: ['label-a'],
     calls: ['label-a'],
     labels: { a: 'yes' },
@@ -52,25 +52,25 @@ const CASES: readonly Case[] = [
     calls: ['urgent', 'urgent'],
   },
   {
-    title: 'a later one has changed the pod, and the repetition changes nothing',
+    title: 'a later webhook changed the pod, and the second call changes nothing',
     webhooks: ['label-a', 'b-if-a'],
     calls: ['label-a', 'b-if-a', 'label-a'],
     labels: { a: 'yes', b: 'yes' },
   },
   {
-    title: 'two that disagree are called twice each, and no more',
+    title: 'two conflicting webhooks are called only twice each',
     webhooks: ['left', 'right'],
     calls: ['left', 'right', 'left', 'right'],
     labels: { side: 'right' },
   },
   {
-    title: 'one that was left out at first stays out, although it matches now',
+    title: 'a webhook that was skipped in the first pass is not called, even if it matches now',
     webhooks: [['b-if-a', { objectSelector: { matchLabels: { a: 'yes' } } }], 'label-a'],
     calls: ['label-a'],
     labels: { a: 'yes' },
   },
   {
-    title: 'one that does not want it is not called again',
+    title: 'a webhook with reinvocationPolicy Never is not called again',
     webhooks: [
       ['b-if-a', never],
       ['label-a', never],
@@ -79,7 +79,7 @@ const CASES: readonly Case[] = [
     labels: { a: 'yes' },
   },
   {
-    title: 'a built-in plugin refuses what a webhook has made of the pod',
+    title: 'a built-in plugin rejects the pod that a webhook has changed',
     webhooks: ['unknown-class'],
     calls: ['unknown-class'],
     refusal: /no PriorityClass with name unknown was found/,

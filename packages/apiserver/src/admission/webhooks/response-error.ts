@@ -1,6 +1,6 @@
 import { attempt } from '@kubelab/component-base';
 
-/** A webhook's answer with a code that is not a success. `code` is the webhook's, for the metrics. */
+/** A webhook responded with an HTTP error status. `code` is that status, for the metrics. */
 export class ResponseError extends Error {
   readonly code: number;
 
@@ -23,7 +23,10 @@ const TEXTS: Readonly<Record<number, string>> = {
 };
 const TEXT_LENGTH_MAX = 2048;
 
-/** With the texts of upstream's client. A Status in the answer, or its text where the code says little, is the webhook's own reason. */
+/**
+ * Builds the error that upstream's client would return. It uses the Status in the response if there is one, and includes the body text if
+ * the code alone is not informative.
+ */
 export function responseError(code: number, contentType: string, body: string): ResponseError {
   const isText = contentType === '' || contentType.startsWith('text/');
   const said = (isText && body.slice(0, TEXT_LENGTH_MAX).trim()) || 'unknown';

@@ -1,4 +1,4 @@
-/** `AdmissionReview`, in the versions that webhooks may ask for: the question, and the check of the answer. */
+/** Builds `AdmissionReview` requests and validates the responses, in each version that webhooks can use. */
 import type { Status } from '@kubelab/api';
 import type { Attributes } from '../plugin.ts';
 import { admissionRequest } from '../request.ts';
@@ -16,7 +16,7 @@ export interface ReviewResponse {
   readonly auditAnnotations?: Readonly<Record<string, string>>;
 }
 
-/** The first version of those that the webhook accepts which is known here. */
+/** Returns the first of the webhook's accepted versions that this server supports. */
 export function reviewVersion(accepted: readonly string[]): string | undefined {
   return accepted.find((version) => REVIEW_VERSIONS.includes(version));
 }
@@ -31,7 +31,7 @@ export function reviewOf(attributes: Attributes, version: string, uid: string): 
   return JSON.stringify({ kind: 'AdmissionReview', apiVersion: `${GROUP}/${version}`, request });
 }
 
-/** The error of Go's decoder for an answer whose fields have wrong types, which would otherwise count as a refusal. */
+/** Returns the error that Go's decoder gives for fields of the wrong type. Without this check, such a response would count as a denial. */
 export function decodingProblem(answer: unknown): string | undefined {
   if (typeOf(answer) !== 'object' && answer !== null) return mismatch(answer, 'value', 'v1.AdmissionReview');
   const response = (answer as { response?: unknown } | null)?.response ?? undefined;
@@ -64,7 +64,7 @@ const elementsOf = (value: unknown): unknown[] =>
   typeof value === 'object' && value !== null ? Object.values(value) : [];
 const isNoText = (value: unknown) => typeof value !== 'string';
 
-/** Go's names for the types of JSON. */
+/** Go's names for JSON types. */
 function typeOf(value: unknown): string {
   if (Array.isArray(value)) return 'array';
   return typeof value === 'boolean' ? 'bool' : typeof value;
@@ -74,7 +74,7 @@ function mismatch(value: unknown, at: string, goType: string): string {
   return `json: cannot unmarshal ${typeOf(value)} into Go ${at} of type ${goType}`;
 }
 
-/** The content of a valid answer, or the reason why it is invalid. */
+/** Returns the content of a valid response, or the reason why it is invalid. */
 export function verified(
   answer: unknown,
   {
@@ -93,7 +93,7 @@ export function verified(
     response?: ReviewResponse | null;
   };
   if (response === undefined || response === null) return 'webhook response was absent';
-  // Nothing else is checked in answers of the old version, and only a mutating webhook's patch counts.
+  // v1beta1 responses are not checked further, and patches from validating webhooks are ignored.
   if (version === 'v1beta1') {
     const patch = isMutating ? response.patch : undefined;
     return { ...response, patch: patch || '', patchType: 'JSONPatch' };

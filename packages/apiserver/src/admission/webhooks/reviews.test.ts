@@ -17,7 +17,7 @@ rules:
 - level: Request
 `;
 
-suite('what webhooks are asked, and what becomes of their answers', () => {
+suite('webhook requests and responses', () => {
   let api: Harness;
   let hooks: WebhookServer;
   let folder: string;
@@ -70,7 +70,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     return JSON.parse(lines.at(-1) ?? '').annotations;
   };
 
-  test("a webhook's path loses repeated slashes, and one at its end", async () => {
+  test("repeated and trailing slashes are removed from a webhook's path", async () => {
     const webhooks = ['//one', '/two//deep/', '//'].map((path, index) =>
       webhook(`w${index}`, { clientConfig: hooks.clientConfig(path) }),
     );
@@ -83,7 +83,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     });
   });
 
-  test('a generated name and the identity come after mutating webhooks, and before validating ones', async () => {
+  test('the generated name and uid are set after mutating webhooks and before validating ones', async () => {
     await having('mutating', [webhook('m')], allow, async () => {
       const { json } = await create({ generateName: 'web-' });
       assert.match(json.metadata.name, /^web-\w{5}$/);
@@ -98,7 +98,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     });
   });
 
-  test('patches have the options of what they do, and a Namespace is in itself', async () => {
+  test('an apply is sent with create or update options, and a Namespace with its own name as namespace', async () => {
     await having('validating', [webhook('v')], allow, async () => {
       const apply = () =>
         api.ask(`PATCH ${CONFIG_MAPS}/applied?fieldManager=me`, {
@@ -116,7 +116,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     });
   });
 
-  test('validating webhooks judge evictions and tokens; an eviction is not also judged as a deletion', async () => {
+  test("validating webhooks are called for evictions and token requests, and not again for the eviction's deletion", async () => {
     await api.make('/api/v1/namespaces/shop/pods', {
       metadata: { name: 'p' },
       spec: { containers: [{ name: 'c', image: 'i' }] },
@@ -142,7 +142,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     });
   });
 
-  test('the deletion of a collection names no object in its reviews', async () => {
+  test('reviews for a deletecollection request have no object name', async () => {
     await create({ name: 'one-of-many', labels: { many: 'true' } });
     await having('validating', [webhook('v')], allow, async () => {
       await api.ask(`DELETE ${CONFIG_MAPS}?labelSelector=many`);
@@ -151,7 +151,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     });
   });
 
-  test('a connection is judged by its options, before it is made', async () => {
+  test("webhooks receive a connection's options before it is opened", async () => {
     await api.make('/api/v1/namespaces/shop/pods', {
       metadata: { name: 'connected' },
       spec: { containers: [{ name: 'c', image: 'i' }] },
@@ -174,7 +174,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     );
   });
 
-  test('a refused update is asked about once', async () => {
+  test('a webhook that denies an update is only called once', async () => {
     await create({ name: 'kept' });
     await having(
       'validating',
@@ -187,7 +187,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     );
   });
 
-  test('a webhook that only knows v1beta1 gets that, and its answer needs neither uid nor type of patch', async () => {
+  test('a v1beta1 webhook gets a v1beta1 review, and its response needs no uid or patchType', async () => {
     const old = webhook('old', { admissionReviewVersions: ['v0', 'v1beta1', 'v1'] });
     const { patch: encoded } = patch({ op: 'add', path: '/data', value: { by: 'old' } }) as { patch: string };
     const answer = JSON.stringify({ response: { allowed: true, patch: encoded } });
@@ -202,7 +202,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     );
   });
 
-  test('a webhook may close a connection that was kept open for it', async () => {
+  test('a webhook may close a keep-alive connection', async () => {
     const used = new Set<unknown>();
     const respond: Respond =
       ({ request }) =>
@@ -220,7 +220,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     });
   });
 
-  test('webhooks together take no longer than the client waits, even those whose failure is ignored', async () => {
+  test("the client's timeout limits all webhooks together, even those with failurePolicy Ignore", async () => {
     const slow = ['first', 'second'].map((path) =>
       webhook(path, { failurePolicy: 'Ignore', timeoutSeconds: 20 }),
     );
@@ -233,7 +233,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     });
   });
 
-  test('an answer that cannot be used gives its reason, and the metrics say whose fault it was', async () => {
+  test('an invalid response is reported with its reason, and the metrics record the error type', async () => {
     const code = (status: number, text: string) => (): ReturnType<Respond> => (response) => {
       response.writeHead(status);
       response.end(text);
@@ -279,7 +279,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
       );
   });
 
-  test('S6 the audit event tells who changed the object, and the patch only where the object may be logged', async () => {
+  test('S6 the audit event names the mutating webhook, and has the patch only if the object may be logged', async () => {
     const respond: Respond = () => ({
       ...patch({ op: 'add', path: '/metadata/labels', value: { canary: 'c4711' } }),
       auditAnnotations: { why: 'because', 'not*valid': 'x' },
@@ -311,7 +311,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     );
   });
 
-  test('a validating webhook that was left out is numbered among those that were called', async () => {
+  test('a validating webhook that failed open is indexed among the webhooks that were called', async () => {
     const elsewhere = { objectSelector: { matchLabels: { no: 'match' } } };
     const broken = webhook('broken', { failurePolicy: 'Ignore' });
     await having(
@@ -326,7 +326,7 @@ suite('what webhooks are asked, and what becomes of their answers', () => {
     );
   });
 
-  test('match conditions that fail refuse or leave out, as the failure policy says', async () => {
+  test('the failure policy decides whether a match condition error rejects the request or skips the webhook', async () => {
     const matchConditions = [{ name: 'labelled', expression: "object.metadata.labels['a'] == 'b'" }];
     await having('validating', [webhook('v', { matchConditions })], allow, async () => {
       const { code, json } = await create({ name: 'unlabelled' });

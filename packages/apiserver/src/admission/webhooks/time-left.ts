@@ -4,12 +4,12 @@ import type { Attributes } from '../plugin.ts';
 
 const REQUEST_MS_MAX = 60_000;
 
-/** By the write as the client made it. The time begins with its first webhook. */
+/** Keyed by the original request. The clock starts at its first webhook call. */
 const deadlines = new WeakMap<Attributes, number>();
 
 /**
- * How long all webhooks of a write may still take together: as long as the client waits for it (`?timeout=`), and at most a minute. Throws
- * 504 when that time is over, whatever the failure policy of a webhook is.
+ * The time that is left for all webhooks of a write. The total is the client's `?timeout=`, and at most a minute. Throws 504 when the time
+ * is up, regardless of the webhook's failure policy.
  */
 export function timeLeftMs(attributes: Attributes, clock: Clock): number {
   const write = attributes.requested ?? attributes;

@@ -53,7 +53,7 @@ suite('admission webhooks', () => {
       body: { metadata: { name, labels } },
     });
 
-  test('a validating webhook sees the request, denies with its own words, warns and annotates', async () => {
+  test('a validating webhook receives the request, and can deny it with a message, warn, and add audit annotations', async () => {
     await having('validating', [webhook()], async () => {
       hooks.respond = ({ request }) =>
         request.object.metadata.name === 'bad'
@@ -86,7 +86,7 @@ suite('admission webhooks', () => {
     });
   });
 
-  test('mutating webhooks patch one after the other, and one that wants it sees later changes once more', async () => {
+  test('mutating webhooks run in order, and one with reinvocationPolicy IfNeeded sees later changes', async () => {
     const first = webhook({
       name: 'first.example.com',
       reinvocationPolicy: 'IfNeeded',
@@ -129,7 +129,7 @@ suite('admission webhooks', () => {
     });
   });
 
-  test('selectors and match conditions decide who is asked; dry runs go only to webhooks without side effects', async () => {
+  test('selectors and match conditions decide which webhooks are called, and dry runs require webhooks without side effects', async () => {
     const conditions = [
       {
         name: 'not-mine',
@@ -154,7 +154,7 @@ suite('admission webhooks', () => {
     });
   });
 
-  test('a webhook that is down, slow, unknown to its CA or talks nonsense gives the reason, or is left out when it may', async () => {
+  test('an unreachable, slow, untrusted or misbehaving webhook fails with a reason, or is skipped with failurePolicy Ignore', async () => {
     const cases: [string, object, Respond, RegExp][] = [
       [
         'down',
@@ -207,7 +207,7 @@ suite('admission webhooks', () => {
     );
   });
 
-  test('a Service leads to one of its ready endpoints, and its certificate is checked against the Service’s name', async () => {
+  test("a webhook Service resolves to a ready endpoint, whose certificate must match the Service's name", async () => {
     await api.namespace('ops');
     const config = {
       service: { namespace: 'ops', name: 'guard', path: '/svc' },
@@ -224,7 +224,7 @@ suite('admission webhooks', () => {
         spec: { ports: [{ port: 443 }] },
       });
       assert.match(await why(), /no endpoints available for service "guard"/);
-      // Written directly to the store, because the API refuses this address.
+      // Written directly to the store, because the API rejects this address.
       const slice: EndpointSlice = {
         apiVersion: 'discovery.k8s.io/v1',
         kind: 'EndpointSlice',
@@ -248,7 +248,7 @@ suite('admission webhooks', () => {
     });
   });
 
-  test('a webhook sees a write by another version of its resource in the version that it names', async () => {
+  test('a webhook receives objects in the version that its rules name', async () => {
     const autoscaler = (name: string) => ({
       metadata: { name },
       spec: {
@@ -287,7 +287,7 @@ suite('admission webhooks', () => {
     });
   });
 
-  test('configurations that cannot work are refused, and never judged by webhooks themselves', async () => {
+  test('invalid webhook configurations are rejected, and webhooks are never called for them', async () => {
     const wrong = {
       name: 'short',
       clientConfig: {},

@@ -2,7 +2,7 @@ import type { PolicyRule } from '@kubelab/api';
 import { allow, type BootstrapRole, events, READ } from './rule.ts';
 import { serviceAccount, user } from './subjects.ts';
 
-/** Upstream's roles for these have no right to record events. */
+/** Upstream's roles for these controllers do not allow recording events. */
 const WITHOUT_EVENTS: ReadonlySet<string> = new Set([
   'clusterrole-aggregation-controller',
   'legacy-service-account-token-cleaner',

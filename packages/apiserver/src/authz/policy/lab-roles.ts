@@ -5,7 +5,7 @@ import { group } from './subjects.ts';
 
 export { uncovered } from '../rules.ts';
 
-/** A binding, with the rules of a role of the same name or with the name of a role of upstream's. */
+/** A binding to either a new role of the same name or an existing upstream role. */
 export interface AddedBinding {
   readonly name: string;
   readonly namespace?: string | undefined;
@@ -14,10 +14,10 @@ export interface AddedBinding {
   readonly subjects: readonly Subject[];
 }
 
-/** Roles that upstream's API server does not make. */
+/** Roles that upstream's API server does not create. */
 const OWN = /^(kubelab:|kubeadm:|system:controller:(cluster-dns-controller|.*-installer)$)/;
 
-/** Roles that it makes, but binds to nobody. */
+/** Roles that upstream's API server creates but does not bind. */
 const UNBOUND: ReadonlySet<string> = new Set([
   'system:auth-delegator',
   'system:node-bootstrapper',
@@ -25,17 +25,17 @@ const UNBOUND: ReadonlySet<string> = new Set([
   'system:certificates.k8s.io:certificatesigningrequests:selfnodeclient',
 ]);
 
-/** What a lab's members need beyond the roles and bindings of upstream's API server. None of upstream's objects is changed. */
+/** The extra roles and bindings that a lab's components need when the lab runs upstream's API server. Upstream's own are not changed. */
 export function additionsToUpstream(): AddedBinding[] {
   const all: readonly Partial<AddedBinding>[] = [...bootstrapRoles, ...namespaceRoles];
   return [
     ...all.flatMap(({ name = '', namespace, rules, subjects = [] }): AddedBinding[] => {
       if (OWN.test(name)) return [{ name, namespace, rules, subjects }];
-      // Upstream's role of this name is that of a DNS server which read only Services and Endpoints.
+      // Upstream's role of this name only allows reading Services and Endpoints.
       if (name === 'system:kube-dns') return [{ name: 'kubelab:dns', namespace, rules, subjects }];
       return UNBOUND.has(name) ? [{ name: `kubelab:${name.split(':').at(-1)}`, role: name, subjects }] : [];
     }),
-    // Upstream's node authorizer shows a kubelet only its own Node. Ours also keeps the routes to the other nodes' pods.
+    // Upstream's node authorizer only lets a kubelet read its own Node. kubelab's kubelet reads all Nodes to route to their pods.
     {
       name: 'kubelab:node-routes',
       rules: [allow('list watch').of('', 'nodes')],

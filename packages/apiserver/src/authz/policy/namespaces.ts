@@ -4,14 +4,14 @@ import { serviceAccount, user } from './subjects.ts';
 /** Roles in the system's own namespaces. */
 export const namespaceRoles: readonly BootstrapNamespaceRole[] = [
   {
-    // For the lab's supervisor, which shows the members as pods.
+    // For the lab's supervisor, which represents the lab's processes as pods.
     namespace: 'kube-system',
     name: 'kubelab:members',
     rules: [allow('get list watch create delete').of('', 'pods'), allow('patch').of('', 'pods/status')],
     subjects: [user('kubelab:members')],
   },
   {
-    // For the Corefile, which people edit.
+    // For the Corefile, which users can edit.
     namespace: 'kube-system',
     name: 'system:kube-dns',
     rules: [allow(READ).of('', 'configmaps', 'coredns')],

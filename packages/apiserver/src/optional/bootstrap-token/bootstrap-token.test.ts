@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Harness, whoIs } from '../../testing/harness.ts';
 
-test('a bootstrap token lets its bearer ask for a node certificate, until it expires or is for something else', async (t) => {
+test('a bootstrap token can request a node certificate, unless it has expired or has another usage', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const make = (id: string, more: object = {}) =>

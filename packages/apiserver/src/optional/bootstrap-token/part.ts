@@ -1,6 +1,6 @@
 /**
- * Tokens with which new nodes join, kept as Secrets in kube-system. `bootstrap-token.ts` verifies them. The controller manager signs
- * with them and deletes those that have run out (`bootstrap-tokens/`).
+ * Tokens with which new nodes join, kept as Secrets in kube-system. `bootstrap-token.ts` verifies them. The controller manager signs with
+ * them and deletes those that have expired (`bootstrap-tokens/`).
  */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';

@@ -1,6 +1,6 @@
 /**
- * Who may do what with devices, as far as it depends on fields (upstream: `pkg/registry/resource/utils.go`): administrators' access to
- * devices in use, and the parts of a claim's status.
+ * Field-level authorization for devices (upstream: `pkg/registry/resource/utils.go`). It covers admin access to devices that are in use,
+ * and the individual parts of a claim's status.
  */
 import {
   type AllocatedDeviceStatus,
@@ -25,7 +25,7 @@ const NODE_NAME = 'authentication.kubernetes.io/node-name';
 interface Deps {
   readonly lookup: Lookup;
   readonly authorizer: Authorizer;
-  /** Whether a permission for the whole status is not enough (`DRAResourceClaimGranularStatusAuthorization`). */
+  /** Whether parts of the status need permissions of their own (`DRAResourceClaimGranularStatusAuthorization`). */
   readonly isGranular: boolean;
 }
 
@@ -47,7 +47,7 @@ export async function checkDeviceAccess(attributes: Attributes, deps: Deps): Pro
   if (found.length > 0) throw errors.invalid(resource, shownName(attributes), found);
 }
 
-/** `path`: the field that asks for access to devices which others use. */
+/** `path` is the field that requests admin access. */
 async function adminErrors(
   { namespace }: Attributes,
   path: string | undefined,
@@ -81,7 +81,7 @@ async function statusErrors(
         ),
       );
   }
-  // When a claim is released, the reports of all drivers are removed with its devices.
+  // When a claim is deallocated, the device status of all drivers is removed with it.
   if (status.allocation === undefined) return found;
   const isOnNode = isSameNode(attributes.user, status);
   const verbs = [...(isOnNode ? ['associated-node'] : []), 'arbitrary-node'].map(
@@ -106,7 +106,7 @@ async function statusErrors(
   return found;
 }
 
-/** Why the user may not do it, or undefined. */
+/** Returns the reason if the user is not allowed, or undefined otherwise. */
 async function refusal(
   { user, resource }: Attributes,
   what: Pick<AccessRequest, 'verb' | 'subresource' | 'namespace' | 'name'>,
@@ -144,7 +144,7 @@ function newAdminResult({ allocation }: Status, old: Status): string | undefined
   return `status.allocation.devices.results[${index}].adminAccess`;
 }
 
-/** The drivers whose reports differ, in alphabetical order. */
+/** The drivers whose device status has changed, in alphabetical order. */
 function changedDrivers(
   devices: readonly AllocatedDeviceStatus[],
   old: readonly AllocatedDeviceStatus[],

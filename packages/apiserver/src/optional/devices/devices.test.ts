@@ -55,7 +55,7 @@ suite('devices', () => {
     await api.make(CLAIMS, selecting(`device.driver == "${DRIVER}"`));
   });
 
-  test('only a namespace with the label gets devices that others use', async (t) => {
+  test('admin access to devices requires a namespace label', async (t) => {
     const api = await start(t);
     const admin = claim('admin', { adminAccess: true });
     const { code, json } = await api.ask(`POST ${CLAIMS}`, { body: admin });
@@ -110,12 +110,12 @@ suite('devices', () => {
     const verbs = ['arbitrary-node:patch'];
     await grant('driver', 'driver', { resources: ['resourceclaims/driver'], resourceNames: [DRIVER], verbs });
     assert.equal(await patch({ devices: [report] }, 'driver'), 'ok');
-    // The reports go with the devices.
+    // Deallocating the claim also removes its device status.
     assert.equal(await patch({ allocation: null }, 'binder'), 'ok');
     assert.equal((await api.ask(`GET ${CLAIMS}/c`)).json.status?.devices, undefined);
   });
 
-  test('slices have a generation, times of taints, and fields for selectors', async (t) => {
+  test('slices get a generation and taint timestamps, and support field selectors', async (t) => {
     const api = await start(t);
     const taints = [{ key: 'broken', effect: 'NoSchedule' }];
     const made = await api.make(

@@ -35,7 +35,7 @@ function ruleOf(value: unknown, path: string): EncryptionRule {
   const names = listAt(resources, `${path}.resources`).map((name, index) => {
     if (typeof name === 'string' && /^(\*|[a-z]+)(\.([a-z0-9.-]+|\*)?)?$/.test(name) && name !== '*')
       return name;
-    throw new TypeError(`${path}.resources[${index}]: ${JSON.stringify(name)} names no resource`);
+    throw new TypeError(`${path}.resources[${index}]: ${JSON.stringify(name)} is not a valid resource name`);
   });
   const found = listAt(providers, `${path}.providers`).map((provider, index) =>
     providerOf(provider, `${path}.providers[${index}]`),
@@ -51,7 +51,9 @@ function providerOf(value: unknown, path: string): Provider {
   const cipher = Object.hasOwn(CIPHERS, type) ? CIPHERS[type] : undefined;
   if (cipher === undefined) {
     const known = ['identity', 'kms', ...Object.keys(CIPHERS)].join(', ');
-    throw new TypeError(`${path}: unknown provider ${JSON.stringify(type)}; known are ${known}`);
+    throw new TypeError(
+      `${path}: unknown provider ${JSON.stringify(type)}; supported providers are ${known}`,
+    );
   }
   const { keys, ...unknown } = recordAt(settings, `${path}.${type}`);
   refuseUnknown(unknown, `${path}.${type}.`);
@@ -62,8 +64,8 @@ function providerOf(value: unknown, path: string): Provider {
       const at = `${path}.${type}.keys[${index}]`;
       const { name, secret } = recordAt(key, at);
       if (typeof name !== 'string' || name === '' || name.includes(':'))
-        throw new TypeError(`${at}.name: must be a text without ":"`);
-      if (names.has(name)) throw new TypeError(`${at}.name: ${name} is there twice`);
+        throw new TypeError(`${at}.name: must be a string without ":"`);
+      if (names.has(name)) throw new TypeError(`${at}.name: duplicate name ${name}`);
       names.add(name);
       return { name, secret: secretOf(secret, cipher.keyLengths, `${at}.secret`) };
     }),
@@ -77,10 +79,10 @@ function kmsOf(value: unknown, path: string): KmsSettings {
   refuseUnknown(unknown, `${path}.`);
   if (apiVersion !== 'v2')
     throw new TypeError(
-      `${path}.apiVersion: unsupported value ${JSON.stringify(apiVersion ?? 'v1')}; only v2 is served`,
+      `${path}.apiVersion: unsupported value ${JSON.stringify(apiVersion ?? 'v1')}; only v2 is supported`,
     );
   if (typeof name !== 'string' || name === '' || name.includes(':'))
-    throw new TypeError(`${path}.name: must be a text without ":"`);
+    throw new TypeError(`${path}.name: must be a string without ":"`);
   if (typeof endpoint !== 'string' || !/^unix:\/\/\/?[^/]/.test(endpoint))
     throw new TypeError(`${path}.endpoint: must be the path of a Unix socket, such as unix:///run/kms.sock`);
   const timeoutMs =

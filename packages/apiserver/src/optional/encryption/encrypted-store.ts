@@ -35,12 +35,12 @@ export class EncryptedStore implements Store {
     this.#plugins = plugins;
   }
 
-  /** Whether every plugin that manages keys answers. */
+  /** Whether all KMS plugins are available. */
   get hasKeys(): boolean {
     return this.#plugins().every(({ failure }) => failure === undefined);
   }
 
-  /** Uses other keys from now on. If values could not be read before, watches end, so that the cache is loaded again. */
+  /** Switches to new keys. If some values were unreadable before, watches are ended so that the cache reloads. */
   useTransformer(transformer: ValueTransformer): void {
     this.#transformer = transformer;
     if (!this.#hasUnreadable) return;
@@ -73,7 +73,7 @@ export class EncryptedStore implements Store {
     const closed: StoreWatchHandlers['onClosed'] = (reason, error) => {
       if (this.#watches.delete(opened)) handlers.onClosed(reason, error);
     };
-    // Events stay in order while a plugin decrypts the key of one of them.
+    // Keeps events in order while a KMS plugin decrypts the key for one of them.
     let waiting: Promise<void> | undefined;
     const inOrder = (deliver: () => void, prepared?: Promise<unknown>): void => {
       if (waiting === undefined && prepared === undefined) return deliver();

@@ -53,7 +53,7 @@ for (const type of ['aescbc', 'aesgcm', 'secretbox']) {
     await Promise.all([first.stop(), second.stop()]);
   });
 
-  test(`${type}: without its key, or with a wrong one, a value is neither read, listed nor overwritten`, async () => {
+  test(`${type}: with a missing or wrong key, a value cannot be read, listed or overwritten`, async () => {
     const memory = new MemoryStore();
     const owner = await serverWith(memory, [keyed(type, ['one', 'a'])]);
     await owner.make(SECRETS, { metadata: { name: 's' }, data: { a: 'Yg==' } });
@@ -63,7 +63,7 @@ for (const type of ['aescbc', 'aesgcm', 'secretbox']) {
       [[{ identity: {} }], new RegExp(`no key "one" of provider ${type} is configured`)],
       [
         [keyed(type, ['one', 'z'])],
-        new RegExp(`key "one" of provider ${type} is another than it was encrypted with`),
+        new RegExp(`key "one" of provider ${type} is not the key that it was encrypted with`),
       ],
     ] as const) {
       const other = await serverWith(memory, [...providers]);
@@ -87,7 +87,7 @@ for (const type of ['aescbc', 'aesgcm', 'secretbox']) {
   });
 }
 
-test('keys that come while the server runs make values readable, and write from then on', async (t) => {
+test('keys that are added at run time make values readable, and are used for new writes', async (t) => {
   const memory = new MemoryStore();
   const owner = await serverWith(memory, [keyed('aesgcm', ['one', 'a'])]);
   await owner.make(SECRETS, { metadata: { name: 's' }, data: { a: 'Yg==' } });
@@ -105,7 +105,7 @@ test('keys that come while the server runs make values readable, and write from 
   assert.ok((await storedText(memory)).startsWith('k8s:enc:aesgcm:v1:two:'));
 });
 
-test('the first rule for a resource counts, and stars stand for groups and resources', () => {
+test('the first matching rule applies, and wildcards match groups and resources', () => {
   const rules = parseEncryptionConfig(
     JSON.stringify({
       kind: 'EncryptionConfiguration',
@@ -132,15 +132,15 @@ test('the first rule for a resource counts, and stars stand for groups and resou
 const BAD: [text: string, message: RegExp][] = [
   ['kind: Pod', /want kind EncryptionConfiguration/],
   [configOf([]), /resources\[0\]\.providers: at least one is required/],
-  [configOf([{ rot13: {} }]), /unknown provider "rot13"; known are identity, kms, aescbc/],
+  [configOf([{ rot13: {} }]), /unknown provider "rot13"; supported providers are identity, kms, aescbc/],
   [
     configOf([{ aescbc: { keys: [{ name: 'a', secret: 'YWJj' }] } }]),
     /keys\[0\]\.secret: has 3 bytes; must have 16, 24, 32/,
   ],
   [configOf([{ secretbox: { keys: [{ name: 'a', secret: '#' }] } }]), /secret: must be a key in base64/],
-  [configOf([keyed('aescbc', ['a', 'a'], ['a', 'b'])]), /keys\[1\]\.name: a is there twice/],
-  [configOf([{ identity: {} }], ['Secrets!']), /names no resource/],
+  [configOf([keyed('aescbc', ['a', 'a'], ['a', 'b'])]), /keys\[1\]\.name: duplicate name a/],
+  [configOf([{ identity: {} }], ['Secrets!']), /is not a valid resource name/],
 ];
 for (const [text, message] of BAD)
-  test(`refuses a file for ${message.source.slice(0, 60)}`, () =>
+  test(`rejects an invalid file: ${message.source.slice(0, 60)}`, () =>
     assert.throws(() => parseEncryptionConfig(text), message));

@@ -68,7 +68,7 @@ class Plugin {
   }
 }
 
-suite('the provider kms', () => {
+suite('the kms provider', () => {
   let folder: string;
   let plugin: Plugin;
   let endpoint: string;
@@ -116,7 +116,7 @@ suite('the provider kms', () => {
     return Buffer.from(kvs[0]?.value ?? []).toString('latin1');
   };
 
-  test('only the plugin can decrypt the keys, and is asked once for all values', async () => {
+  test('only the plugin can decrypt the keys, and it is called once for all values', async () => {
     const memory = new MemoryStore();
     const first = await serverWith(memory);
     for (const name of ['a', 'b', 'c'])
@@ -132,7 +132,7 @@ suite('the provider kms', () => {
     assert.equal((await second.api.ask(`GET ${SECRETS}`)).json.items.length, 3);
     assert.ok(plugin.calls.filter((rpc) => rpc === 'Decrypt').length <= 3, plugin.calls.join());
 
-    // Another server's objects arrive by the watch, with a key that this one has to ask for.
+    // Objects from another server arrive through the watch, with a key that this server must ask the plugin to decrypt.
     const third = await serverWith(memory);
     await third.api.make(SECRETS, { metadata: { name: 'd' }, data: { a: 'Yg==' } });
     await eventually(
@@ -156,7 +156,7 @@ suite('the provider kms', () => {
     await stop();
   });
 
-  test('without the plugin the server says so in its health, and writes no secret', async () => {
+  test('without the plugin, the health check fails and Secrets cannot be written', async () => {
     const { api, stop } = await serverWith(new MemoryStore(), `unix://${join(folder, 'nobody.sock')}`);
     const refused = await api.ask(`POST ${SECRETS}`, { body: { metadata: { name: 'a' } } });
     assert.ok(refused.code === 503 || refused.code === 504, refused.text);
@@ -165,7 +165,7 @@ suite('the provider kms', () => {
     await stop();
   });
 
-  test('a file is refused with the field that is wrong', () => {
+  test("an invalid file is rejected with the field's path", () => {
     for (const [kms, why] of [
       [{ name: 'a', endpoint: 'unix:///a' }, /kms\.apiVersion: unsupported value "v1"/],
       [{ apiVersion: 'v2', name: 'a:b', endpoint: 'unix:///a' }, /kms\.name/],

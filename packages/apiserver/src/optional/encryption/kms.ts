@@ -30,7 +30,7 @@ interface EncryptedObject {
   readonly encryptedDekSourceType: number;
 }
 
-/** A seed in the form in which it is stored beside each value, and the cipher that it makes. */
+/** An encrypted seed, as stored with each value, and the cipher derived from it. */
 interface Source {
   readonly keyId: string;
   readonly encrypted: Uint8Array;
@@ -54,10 +54,10 @@ export class KmsProvider implements Cipher {
   readonly #deps: KmsDeps;
   readonly #channel: Channel;
   readonly #stopper = new AbortController();
-  /** Seeds that were decrypted, by their encrypted form. The oldest is forgotten. */
+  /** A cache of decrypted seeds, keyed by their encrypted form. The oldest is evicted first. */
   readonly #sources = new Map<string, Cipher>();
   #current: Source | undefined;
-  #failure = 'it has not answered yet';
+  #failure = 'the plugin has not responded yet';
 
   constructor(settings: KmsSettings, deps: KmsDeps) {
     this.name = settings.name;
@@ -77,7 +77,7 @@ export class KmsProvider implements Cipher {
     this.#channel.close();
   }
 
-  /** Why the plugin is of no use at present. */
+  /** The reason why the plugin is currently unavailable. */
   get failure(): string | undefined {
     return this.#failure === '' ? undefined : this.#failure;
   }
@@ -108,7 +108,7 @@ export class KmsProvider implements Cipher {
     return encryptedObject().decode(Buffer.from(value)).keyId !== this.#current?.keyId;
   }
 
-  /** Has the plugin decrypt the seed of a value. Returns undefined if it is known already. */
+  /** Asks the plugin to decrypt a value's seed. Returns undefined if the seed is already cached. */
   prepare(value: Uint8Array): Promise<void> | undefined {
     const stored = encryptedObject().decode(Buffer.from(value));
     return this.#sources.has(idOf(stored)) ? undefined : this.#decryptSource(stored);
@@ -143,7 +143,7 @@ export class KmsProvider implements Cipher {
     }
   }
 
-  /** Asks for the plugin's state, and makes a new seed when its key has changed. A plugin that fails later leaves the old seed in use. */
+  /** Checks the plugin's status, and generates a new seed if its key has changed. If the plugin fails later, the old seed stays in use. */
   async #refresh(): Promise<void> {
     const { log } = this.#deps;
     try {
@@ -157,7 +157,8 @@ export class KmsProvider implements Cipher {
       this.#failure = '';
     } catch (error) {
       const why = errorMessage(error);
-      if (why !== this.#failure) log.error('the KMS plugin fails', { provider: this.name, err: why });
+      if (why !== this.#failure)
+        log.error('the KMS plugin is unavailable', { provider: this.name, err: why });
       this.#failure = why;
     }
   }
@@ -170,10 +171,10 @@ export class KmsProvider implements Cipher {
       annotations: Record<string, Uint8Array>;
     }>('Encrypt', { plaintext: seed });
     if (keyId === '' || Buffer.byteLength(keyId) > KEY_ID_BYTES_MAX)
-      throw new Error(`keyID has ${Buffer.byteLength(keyId)} bytes, allowed are 1 to ${KEY_ID_BYTES_MAX}`);
+      throw new Error(`keyID has ${Buffer.byteLength(keyId)} bytes, but must have 1 to ${KEY_ID_BYTES_MAX}`);
     if (ciphertext.length === 0 || ciphertext.length > SOURCE_BYTES_MAX)
       throw new Error(
-        `the encrypted DEK has ${ciphertext.length} bytes, allowed are 1 to ${SOURCE_BYTES_MAX}`,
+        `the encrypted DEK has ${ciphertext.length} bytes, but must have 1 to ${SOURCE_BYTES_MAX}`,
       );
     const cipher = seededCipher(seed);
     this.#remember({ keyId, encryptedDekSource: ciphertext }, cipher);
@@ -199,11 +200,11 @@ function idOf({ keyId, encryptedDekSource }: Pick<EncryptedObject, 'keyId' | 'en
 
 function gcm(key: Uint8Array): Cipher {
   const cipher = CIPHERS['aesgcm']?.create(key);
-  if (cipher === undefined) throw new Error('there is no AES-GCM');
+  if (cipher === undefined) throw new Error('AES-GCM is not available');
   return cipher;
 }
 
-/** Each value begins with random bytes, from which and the seed its own key follows (the second half of HKDF with SHA-256). */
+/** Each value starts with random bytes. Its key is derived from those bytes and the seed with HKDF-Expand (SHA-256). */
 function seededCipher(seed: Uint8Array): Cipher {
   const keyFor = (info: Uint8Array) => createHmac('sha256', seed).update(info).update(Buffer.of(1)).digest();
   return {

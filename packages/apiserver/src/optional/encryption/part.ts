@@ -1,6 +1,6 @@
 /**
- * Encryption at rest. `with-encryption.ts` puts `encrypted-store.ts` around the store and follows the file that `config.ts` reads;
- * `transformer.ts` chooses the key of a value, from `ciphers.ts` or from a plugin (`kms.ts`). The feature has no other part.
+ * Encryption at rest. `with-encryption.ts` wraps the store in `encrypted-store.ts`, and reloads the file that `config.ts` parses.
+ * `transformer.ts` picks each value's key from `ciphers.ts` or a KMS plugin (`kms.ts`). No other component has code for this feature.
  */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';

@@ -75,12 +75,12 @@ export class ValueTransformer {
     const text = head.toString('latin1');
     const key = keys.find(({ prefix }) => prefix !== '' && text.startsWith(prefix));
     const [provider = '', , name = ''] = text.slice(ENCRYPTED.length).split(':', 3);
-    const told = `key "${name}" of provider ${provider}`;
-    if (key?.cipher === undefined) throw unreadable(storeKey, `no ${told} is configured`);
+    const keyName = `key "${name}" of provider ${provider}`;
+    if (key?.cipher === undefined) throw unreadable(storeKey, `no ${keyName} is configured`);
     const plain = attempt(() => key.cipher?.decrypt(value.subarray(key.prefix.length), storeKey));
-    // A cipher without a checksum may return something for a wrong key, but not a JSON object.
+    // An unauthenticated cipher can succeed with a wrong key, but the result will not be a JSON object.
     if (plain?.[0] !== OPENING_BRACE)
-      throw unreadable(storeKey, `${told} is another than it was encrypted with`);
+      throw unreadable(storeKey, `${keyName} is not the key that it was encrypted with`);
     const isReplaced = key.kms?.isOutdated(value.subarray(key.prefix.length)) === true;
     return { value: plain, isOutdated: key !== keys[0] || isReplaced };
   }

@@ -16,7 +16,7 @@ export async function withEncryption(
   context: Context<unknown>,
 ): Promise<Store> {
   let plugins: readonly KmsProvider[] = [];
-  /** The plugins of the former file are closed when those of the new one have been asked. */
+  /** The old file's plugins are closed once those of the new file have started. */
   const transformerOf = async (content: string) => {
     const rules = parseEncryptionConfig(content);
     const started = await startPlugins(rules, context);
@@ -41,7 +41,7 @@ export async function withEncryption(
   return encrypted;
 }
 
-/** One for each name. Resources can share a plugin. */
+/** Starts one plugin client for each name. Resources can share a plugin. */
 async function startPlugins(
   rules: readonly EncryptionRule[],
   context: Context<unknown>,

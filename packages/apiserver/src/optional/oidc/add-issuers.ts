@@ -8,7 +8,7 @@ import { type Authentication, authenticationOf } from './jwt-config.ts';
 import type { JwtIssuer } from './jwt-issuer.ts';
 import { OidcIssuers } from './oidc.ts';
 
-/** Lets the authenticator accept the ID tokens of the configured issuers, and follows the changes of `--authentication-config`. */
+/** Makes the authenticator accept ID tokens from the configured issuers, and reloads `--authentication-config` when it changes. */
 export function addIssuers(authenticator: Authenticator, context: Context<OidcFlags>): void {
   const { flags } = context;
   const issuers = new OidcIssuers(context);
@@ -43,7 +43,7 @@ function readAuthentication(flags: OidcFlags): Authentication {
   return config;
 }
 
-/** The flags `--oidc-*` are a short form of one issuer. Throws an Error if a required one is missing. */
+/** The `--oidc-*` flags are shorthand for a single issuer. Throws an Error if a required flag is missing. */
 function issuerOfFlags(flags: OidcFlags): JwtIssuer | undefined {
   const certificateAuthority = readIfGiven(flags['oidc-ca-file'])?.toString();
   const url = flags['oidc-issuer-url'];

@@ -29,7 +29,7 @@ export const FLAGS = {
   },
 } as const satisfies FlagSpecs;
 
-/** The configuration file must not contradict two flags of the server. */
+/** Includes two general server flags, because the configuration file is checked against them. */
 export type OidcFlags = Flags<typeof FLAGS> & {
   readonly 'anonymous-auth': boolean | undefined;
   readonly 'service-account-issuer': string;

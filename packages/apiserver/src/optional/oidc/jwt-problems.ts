@@ -12,7 +12,7 @@ const USER = new Environment({ variables: { user: DYN } });
 /** A domain and a path. */
 const DOMAIN_PATH = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/.+$/i;
 
-/** `disallowed` are the issuers of the tokens of service accounts. */
+/** `disallowed` lists the issuers of service account tokens. */
 export function* issuerProblems(
   issuers: readonly Partial<JwtIssuer>[],
   disallowed: readonly string[],
@@ -152,7 +152,7 @@ function* mappingProblems(issuer: Partial<JwtIssuer>, at: string): Iterable<Fiel
   yield* emailProblems(issuer, at);
 }
 
-/** An address that the issuer has not verified could be anybody's. */
+/** An unverified email address could belong to anyone. */
 function* emailProblems(issuer: Partial<JwtIssuer>, at: string): Iterable<FieldError> {
   const { username, extra = [] } = issuer.claimMappings ?? {};
   const source = username?.expression ?? '';

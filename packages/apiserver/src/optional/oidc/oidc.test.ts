@@ -44,7 +44,7 @@ async function startIssuer(t: TestContext) {
   return { url, ca: ca.cert, sign, key: keys.privateKey };
 }
 
-test('S1 ID tokens of an OIDC issuer are users by its claims; foreign keys, audiences and past times are 401', async (t) => {
+test('S1 OIDC ID tokens are mapped to users by their claims; wrong keys, wrong audiences and expired tokens get 401', async (t) => {
   const { url, ca, sign, key } = await startIssuer(t);
   const api = await Harness.start({
     flags: {
@@ -83,7 +83,7 @@ test('S1 ID tokens of an OIDC issuer are users by its claims; foreign keys, audi
   for (const token of wrong) assert.equal(await whoIs(api, { token }), 401);
 });
 
-test('an AuthenticationConfiguration maps claims by expressions, and says which field is wrong', async (t) => {
+test('an AuthenticationConfiguration maps claims with expressions, and errors name the invalid field', async (t) => {
   const { url, ca, sign } = await startIssuer(t);
   const configOf = (jwt: object[]) => ({
     apiVersion: 'apiserver.config.k8s.io/v1',
@@ -130,14 +130,14 @@ test('an AuthenticationConfiguration maps claims by expressions, and says which 
   assert.throws(() => of([{ issuer: { ...issuer, uri: '' } }]), /unknown field "jwt\[0\].issuer.uri"/);
   const unverified = { issuer, claimMappings: { username: { expression: 'claims.email' } } };
   assert.throws(() => of([unverified]), /claims.email_verified must be used/);
-  // A token for the API server is none for others.
+  // A token for the API server is not valid for other audiences.
   const review = await api.ask('POST /apis/authentication.k8s.io/v1/tokenreviews', {
     body: { spec: { token: await token('ann'), audiences: ['vault'] } },
   });
   assert.deepEqual(review.json.status, { user: {}, error: 'invalid bearer token' });
 });
 
-test('half of the flags of an issuer are refused, not passed over', async () => {
+test('--oidc-issuer-url and --oidc-client-id must be set together', async () => {
   for (const name of ['oidc-issuer-url', 'oidc-client-id'])
     await assert.rejects(Harness.start({ flags: { [name]: 'x' } }), /must be specified together/);
 });

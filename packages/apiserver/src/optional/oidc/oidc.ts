@@ -18,7 +18,7 @@ import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 const TIMEOUT_MS = 10_000;
 /** The issuer's keys are not fetched more often than this, whatever key ids the tokens name. */
 const REFETCH_PAUSE_MS = 10_000;
-/** By this much the issuer's clock may be ahead, as in upstream. */
+/** How far the issuer's clock may be ahead, as in upstream. */
 const NOT_BEFORE_LEEWAY_SECONDS = 300;
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
 
@@ -36,7 +36,7 @@ export class OidcIssuers implements TokenAuthenticator {
     this.#deps = deps;
   }
 
-  /** Throws an Error if an expression does not compile; then the former issuers stay. */
+  /** Throws an Error if an expression does not compile, in which case the previous issuers stay in use. */
   use(issuers: readonly JwtIssuer[]): void {
     this.#issuers = issuers.map((issuer) => new OidcTokens(issuer, this.#deps));
   }
@@ -89,7 +89,7 @@ export class OidcTokens implements TokenAuthenticator {
         )
       )
         throw error;
-      this.#log.debug('an ID token was refused', {
+      this.#log.debug('rejected an ID token', {
         issuer: this.#config.issuer.url,
         reason: errorMessage(error),
       });
@@ -124,7 +124,7 @@ export class OidcTokens implements TokenAuthenticator {
     const { payload } = await jwtVerify(token, createLocalJWKSet(await this.#currentKeys()), demands).catch(
       async (error: unknown) => {
         if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
-        // The token names no key, so each is tried.
+        // The token has no key ID, so try each key.
         for await (const key of error) {
           try {
             return await jwtVerify(token, key, demands);
@@ -135,7 +135,7 @@ export class OidcTokens implements TokenAuthenticator {
         throw new errors.JWSSignatureVerificationFailed();
       },
     );
-    // The library applies the leeway to the end too, where upstream has none.
+    // The library also applies the leeway to `exp`, but upstream does not.
     if ((payload.exp ?? 0) * 1000 <= this.#clock.now()) throw new ClaimError('the token has expired');
     return payload;
   }
@@ -158,11 +158,11 @@ export class OidcTokens implements TokenAuthenticator {
         jwks_uri?: string;
       };
       if (found.issuer !== url)
-        throw new Error(`the discovery document is of issuer ${JSON.stringify(found.issuer)}`);
+        throw new Error(`the discovery document has the wrong issuer ${JSON.stringify(found.issuer)}`);
       return (await this.#client.ask(TIMEOUT_MS, undefined, found.jwks_uri)) as JSONWebKeySet;
     } catch (error) {
-      this.#log.warn('the keys of the OIDC issuer could not be had', { issuer: url, err: error });
-      throw new ClaimError('the issuer has no keys for us now');
+      this.#log.warn('failed to fetch the keys of the OIDC issuer', { issuer: url, err: error });
+      throw new ClaimError('the keys of the issuer are not available');
     }
   }
 }
@@ -197,10 +197,10 @@ class Mapping {
       const holds = expression
         ? this.#value(expression, claims) === true
         : claims[claim ?? ''] === (requiredValue ?? '');
-      if (!holds) throw new ClaimError(message ?? `claim ${claim ?? expression} does not hold`);
+      if (!holds) throw new ClaimError(message ?? `claim ${claim ?? expression} failed validation`);
     }
     const name = this.#text(claimMappings.username, claims);
-    if (!name) throw new ClaimError('the token names no user');
+    if (!name) throw new ClaimError('the token has no user name');
     const isVerified = claims['email_verified'] ?? true;
     if (claimMappings.username.claim === 'email' && isVerified !== true)
       throw new ClaimError('the e-mail address is not verified');
@@ -216,16 +216,16 @@ class Mapping {
     const seen = { username: name, uid: uid ?? '', groups, extra };
     for (const { expression, message } of userValidationRules) {
       const value = this.#programs.get(`user ${expression}`)?.evaluate({ user: fromJson(seen) }).value;
-      if (value !== true) throw new ClaimError(message ?? `the user does not fit ${expression}`);
+      if (value !== true) throw new ClaimError(message ?? `the user does not satisfy ${expression}`);
     }
     return user;
   }
 
-  /** Only a text can be a name, not a list of them. */
+  /** The value must be a string, not a list of strings. */
   #text({ claim, prefix = '', expression }: ClaimOrExpression, claims: Claims): string | undefined {
     const found = expression ? this.#value(expression, claims) : claims[claim ?? ''];
     if (found === undefined || found === null || found === '') return undefined;
-    if (typeof found !== 'string') throw new ClaimError(`${claim ?? expression} is no text`);
+    if (typeof found !== 'string') throw new ClaimError(`${claim ?? expression} is not a string`);
     return prefix + found;
   }
 

@@ -1,6 +1,6 @@
 /**
- * ID tokens of OpenID Connect issuers. `add-issuers.ts` takes the issuers from the flags or from the file that `jwt-config.ts` reads and
- * `jwt-problems.ts` validates; `oidc.ts` verifies tokens and makes users of their claims. The feature has no other part.
+ * OpenID Connect authentication. `add-issuers.ts` gets the issuers from the flags or from a file, which `jwt-config.ts` reads and
+ * `jwt-problems.ts` validates. `oidc.ts` verifies tokens and maps their claims to users. No other component has code for this feature.
  */
 import type { OptionalPart } from '../part.ts';
 import { FLAGS, type OidcFlags } from './flags.ts';

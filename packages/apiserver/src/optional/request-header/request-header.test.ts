@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fileWith } from '../../testing/files.ts';
 import { Harness, whoIs } from '../../testing/harness.ts';
 
-test('a front proxy says who a request is from; nobody else may', async (t) => {
+test("only a trusted front proxy can specify a request's user", async (t) => {
   const flags = { 'requestheader-client-ca-file': fileWith(''), 'requestheader-allowed-names': 'front' };
   const api = await Harness.start({ flags });
   t.after(() => api.stop());

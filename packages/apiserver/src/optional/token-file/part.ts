@@ -1,4 +1,4 @@
-/** Static tokens from a file, which `token-file.ts` reads and compares. The feature has no other part. */
+/** Static tokens from a file, which `token-file.ts` reads and checks. */
 import { readFileSync } from 'node:fs';
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';
@@ -16,7 +16,7 @@ export const tokenFile: OptionalPart<Flags<typeof FLAGS>> = {
     const path = flags['token-auth-file'];
     if (path === undefined) return;
     const { TokenFile } = await import('./token-file.ts');
-    // As in upstream, the file is asked even before the tokens of service accounts.
+    // As in upstream, static tokens are checked before service account tokens.
     authenticator.tokens.unshift(new TokenFile(readFileSync(path, 'utf8')));
   },
 };

@@ -65,6 +65,6 @@ function field(text: string, at: number, line: number): { value: string; end: nu
   plain.lastIndex = at;
   const value = plain.exec(text)?.[0] ?? '';
   if (value.trimStart().startsWith('"'))
-    throw new Error(`token file line ${line}: a quoted field has no proper end`);
+    throw new Error(`token file line ${line}: a quoted field is not closed correctly`);
   return { value, end: plain.lastIndex };
 }

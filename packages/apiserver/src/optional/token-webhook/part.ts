@@ -1,4 +1,4 @@
-/** Another service verifies tokens: `token-webhook.ts` asks it and keeps its answers. The feature has no other part. */
+/** Webhook token authentication. `token-webhook.ts` calls the webhook and caches its responses. */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import { reviewVersionFlag, reviewVersionOf } from '../../core/review-version.ts';
 import type { OptionalPart } from '../part.ts';

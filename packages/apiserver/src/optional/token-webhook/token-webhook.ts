@@ -48,10 +48,10 @@ export class TokenWebhook implements TokenAuthenticator {
     };
     let status: TokenReview['status'];
     try {
-      ({ status } = await this.#client.askPersistently<TokenReview>(TIMEOUT_MS, review, { clock }));
+      ({ status } = await this.#client.askWithRetries<TokenReview>(TIMEOUT_MS, review, { clock }));
     } catch (error) {
-      // Another authenticator may accept the token. If none does, it is refused.
-      log.warn('the token webhook could not be asked', { err: error });
+      // Another authenticator may accept the token. If none does, it is rejected.
+      log.warn('failed to call the token webhook', { err: error });
       return undefined;
     }
     const answer = userOf(status, audiences);

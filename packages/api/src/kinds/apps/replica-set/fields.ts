@@ -1,7 +1,7 @@
 import type { ReplicaSet, ReplicationController } from '../../../generated/types.ts';
 import type { FieldRules } from '../../../kind-rules.ts';
 
-/** ReplicationControllers have the same. */
+/** Shared by ReplicaSets and ReplicationControllers. */
 export const replicaFields: FieldRules<ReplicaSet | ReplicationController> = {
   'status.replicas': ({ status }) => status?.replicas ?? 0,
 };

@@ -21,7 +21,7 @@ export const hpaPrinter: TablePrinter<HorizontalPodAutoscaler> = withNameAndAge(
 
 const SHOWN_MAX = 2;
 
-/** Present values and targets: `cpu: 10%/80%, memory: <unknown>/200Mi + 1 more...`. */
+/** Current values and targets: `cpu: 10%/80%, memory: <unknown>/200Mi + 1 more...`. */
 function hpaTargets({ spec, status }: HorizontalPodAutoscaler): string {
   const metrics = spec.metrics ?? [];
   if (metrics.length === 0) return NONE;
@@ -39,7 +39,7 @@ function targetText(metric: MetricSpec, current: MetricStatus | undefined): stri
   // Only resource metrics are shown with a name.
   const name = source !== undefined && 'name' in source ? source.name : undefined;
   if (target === undefined) return `${UNKNOWN} type`;
-  // For these two kinds the target may be a total or an average, so the text says which it is.
+  // These two metric types can target a total or an average, so the text says which.
   const isAverage =
     target.averageValue !== undefined && (metric.type === 'Object' || metric.type === 'External');
   const text = `${currentText(target, value)}/${wantedText(target)}${isAverage ? ' (avg)' : ''}`;

@@ -28,7 +28,7 @@ export function* validateHorizontalPodAutoscaler(
   options: ValidationOptions = {},
 ): Errors {
   const { minReplicas, maxReplicas, metrics = [], behavior } = spec;
-  // A value that was accepted while the gate was on is kept.
+  // A zero that was stored while the feature gate was on stays valid.
   const least = options.allowsScaleToZero === true || old?.spec.minReplicas === 0 ? 0 : 1;
   if (minReplicas !== undefined && minReplicas < least)
     yield invalid('spec.minReplicas', minReplicas, `must be greater than or equal to ${least}`);
@@ -38,9 +38,9 @@ export function* validateHorizontalPodAutoscaler(
   yield* validateReference(spec.scaleTargetRef, 'spec.scaleTargetRef');
   yield* validateTargetGroup(spec.scaleTargetRef, old?.spec.scaleTargetRef);
   yield* validateEach(metrics, 'spec.metrics', validateMetric);
-  // Without pods only such a metric can show that there is work.
-  const isSeenWithoutPods = metrics.some(({ type }) => type === 'Object' || type === 'External');
-  if (minReplicas === 0 && !isSeenWithoutPods) {
+  // Only Object and External metrics can trigger a scale-up from zero pods.
+  const canScaleFromZero = metrics.some(({ type }) => type === 'Object' || type === 'External');
+  if (minReplicas === 0 && !canScaleFromZero) {
     const why = 'must specify at least one Object or External metric to support scaling to zero replicas';
     yield forbidden('spec.metrics', why);
   }
@@ -49,7 +49,7 @@ export function* validateHorizontalPodAutoscaler(
       yield* validateRules(behavior[direction], `spec.behavior.${direction}`);
 }
 
-/** The core group has only one kind that can be scaled. A target that is older than this rule may stay. */
+/** ReplicationController is the only scalable kind in the core group. An unchanged target is accepted even if it breaks this rule. */
 function* validateTargetGroup(
   target: CrossVersionObjectReference | undefined,
   old: CrossVersionObjectReference | undefined,
@@ -71,7 +71,7 @@ function* validateReference(reference: CrossVersionObjectReference | undefined, 
     yield invalid(`${path}.apiVersion`, apiVersion, `unexpected GroupVersion string: ${apiVersion}`);
 }
 
-/** In the order in which they are examined: of several sources the first one counts. */
+/** The order matters: if several sources are set, the first one is used. */
 const SOURCES = {
   object: 'Object',
   external: 'External',
@@ -132,7 +132,7 @@ function* validateTarget(target: MetricTarget, path: string): Errors {
     yield invalid(`${path}.averageUtilization`, utilization, 'must be greater than 0');
 }
 
-/** Which of the values a target has, depends on what is measured. */
+/** The type of metric determines which target values are allowed. */
 function* validateChoice(
   { value, averageValue, averageUtilization }: MetricTarget,
   kind: keyof typeof SOURCES,

@@ -37,10 +37,10 @@ function defaultJob(job: Job): void {
   if (job.spec === undefined) return;
   defaultJobSpec(job.spec);
   const { spec } = job;
-  // Without both fields, one pod runs once. With only parallelism, completions stays absent, and any success completes the job.
+  // If neither field is set, one pod runs once. If only parallelism is set, completions stays unset, and any success completes the job.
   if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
   spec.parallelism ??= 1;
-  // With a limit for each index, the job as a whole has none.
+  // With backoffLimitPerIndex, the job-wide limit defaults to unlimited.
   spec.backoffLimit ??= spec.backoffLimitPerIndex === undefined ? 6 : INT32_MAX;
   spec.completionMode ??= 'NonIndexed';
   spec.suspend ??= false;
@@ -60,7 +60,7 @@ export function defaultJobSpec(spec: JobSpec): void {
   }
 }
 
-/** The status of a job lists its finished indexes, and could become too long with more than these. */
+/** A job's status lists its finished indexes, so it could grow too large with more completions than this. */
 const COMPLETIONS_SOFT_MAX = 100_000;
 const PARALLELISM_SOFT_MAX = 10_000;
 

@@ -5,7 +5,7 @@ import { labelSelectorMatcher } from '../../../selectors/labels.ts';
 import type { Errors } from '../../shared/checks.ts';
 import { validateLabelSelector } from '../../shared/labels.ts';
 
-/** The labels by which a job finds its pods. The two older ones are for clients that still use them. */
+/** The labels that a job uses to select its pods. The two legacy labels are kept for older clients. */
 function generatedLabels({ name, uid }: Job['metadata']): Record<string, string> {
   return {
     'batch.kubernetes.io/controller-uid': uid,
@@ -16,7 +16,7 @@ function generatedLabels({ name, uid }: Job['metadata']): Record<string, string>
 }
 
 /**
- * A job without a selector gets one with its uid, so that it cannot match the pods of another job. Labels that the user has set stay for
+ * Generates a selector from the job's uid, so that it cannot match another job's pods. Labels that the user has set are left in place for
  * validation to check.
  */
 export function generateJobSelector(job: Job): void {
@@ -44,7 +44,7 @@ export function* validateGeneratedSelector({ metadata, spec }: Job): Errors {
     if (ownValue(labels, key) !== value)
       yield invalid(`spec.template.metadata.labels[${key}]`, labels, `must be '${value}'`);
   }
-  const isSound = [...validateLabelSelector(spec.selector, '')].length === 0;
-  if (isSound && !labelSelectorMatcher(spec.selector).matches(generated))
+  const isValid = [...validateLabelSelector(spec.selector, '')].length === 0;
+  if (isValid && !labelSelectorMatcher(spec.selector).matches(generated))
     yield invalid('spec.selector', spec.selector, '`selector` not auto-generated');
 }

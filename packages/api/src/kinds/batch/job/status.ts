@@ -1,7 +1,7 @@
 /**
- * The status of jobs. Anybody may write a controller for jobs (`spec.managedBy`), and clients rely on what the status promises: a finished
- * job stays finished, and its counters and times fit together. A rule is only applied if a write changes one of its fields, because a
- * status may be older than the rule.
+ * Validates the status of jobs. Third-party controllers can manage jobs (`spec.managedBy`), and clients rely on certain guarantees: a
+ * finished job stays finished, and its counters and times are consistent. A rule only applies if a write changes one of its fields, because
+ * the stored status may predate the rule.
  */
 import { duplicate, type FieldError, invalid, OMITTED, required, withPaths } from '../../../field-errors.ts';
 import type { Job, JobStatus } from '../../../generated/types.ts';
@@ -48,7 +48,7 @@ function* validateUncounted({ uncountedTerminatedPods: uncounted }: JobStatus): 
   }
 }
 
-/** `Complete`, the time of completion, and what contradicts them. */
+/** Checks that the `Complete` condition and `completionTime` are consistent with the rest of the status. */
 function* validateCompletion(status: JobStatus, old: JobStatus): Errors {
   const [isComplete, isFailed] = [isTrue(status, 'Complete'), isTrue(status, 'Failed')];
   const { completionTime, startTime } = status;
@@ -78,7 +78,7 @@ function* validateCompletion(status: JobStatus, old: JobStatus): Errors {
     yield wrongConditions('cannot set Complete=True condition without the SuccessCriteriaMet=true condition');
 }
 
-/** A finished job has no pods left, and nothing left to count. */
+/** A finished job has no active or uncounted pods. */
 function* validateFinished(job: Job, status: JobStatus, old: JobStatus): Errors {
   if (!isFinished(status)) return;
   const isNew = !isFinished(old);
@@ -140,14 +140,14 @@ function* validateSuccess({ spec }: Job, status: JobStatus): Errors {
   }
 }
 
-/** What a job has reached is never taken back. */
+/** A job's progress cannot be reversed. */
 function* validateProgress({ spec }: Job, status: JobStatus, old: JobStatus): Errors {
   for (const type of ['Failed', 'Complete', 'FailureTarget'])
     if (isTrue(old, type) && !isTrue(status, type))
       yield wrongConditions(`cannot disable the terminal ${type}=True condition`);
   if ((status.failed ?? 0) < (old.failed ?? 0))
     yield invalid(`${PATH}.failed`, status.failed ?? 0, 'cannot decrease the failed counter');
-  // A job whose completions equal its parallelism can be made smaller, with the indexes that were completed.
+  // An elastic indexed job (completions equal to parallelism) can be scaled down, which drops completed indexes.
   const isElastic = spec.completionMode === 'Indexed' && spec.completions === spec.parallelism;
   if (!isElastic && (status.succeeded ?? 0) < (old.succeeded ?? 0))
     yield invalid(`${PATH}.succeeded`, status.succeeded ?? 0, 'cannot decrease the succeeded counter');

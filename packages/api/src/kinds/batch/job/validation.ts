@@ -90,7 +90,7 @@ function* validateCompletionMode(spec: JobSpec, path: string): Errors {
 }
 
 const FAILED_INDEXES_MAX = 100_000;
-/** With more completions than this, the status could become too long if any number of them may fail. */
+/** Above this number of completions, the status could grow too large unless the number of failed indexes is limited. */
 const COMPLETIONS_SOFT_MAX = 100_000;
 const LIMIT_FOR_MANY_COMPLETIONS = 10_000;
 

@@ -15,11 +15,11 @@ function csr(more: object = {}, status?: CertificateSigningRequestStatus): Certi
   return { metadata, spec, ...(status !== undefined && { status }) };
 }
 
-suite('requests for certificates', () => {
+suite('CertificateSigningRequest spec', () => {
   const of = (more: object) =>
     [...validateCertificateSigningRequest(csr(more))].map(fieldErrorMessage).join('\n');
 
-  test('a request is signed, and its usages are known ones', () => {
+  test('the request must have a valid signature and known usages', () => {
     assert.equal(of({}), '');
     assert.match(of({ request: base64('a') }), /PEM block type must be CERTIFICATE REQUEST$/);
     assert.equal(of({ usages: [] }), 'spec.usages: Required value');
@@ -29,12 +29,12 @@ suite('requests for certificates', () => {
     assert.match(of({ expirationSeconds: 599 }), /may not specify a duration less than 600 seconds/);
   });
 
-  test('a signer name with several wrong labels is reported once', () => {
+  test('a signer name with several invalid labels is reported once', () => {
     assert.equal(of({ signerName: 'A.B/c' }).split('\n').length, 1);
   });
 });
 
-suite('answers to requests for certificates', async () => {
+suite('CertificateSigningRequest status', async () => {
   const certificate = base64((await createAuthority('a', Date.now())).cert);
   const is = (...types: string[]) => types.map((type) => ({ type, status: 'True' }));
   const of = (
@@ -46,7 +46,7 @@ suite('answers to requests for certificates', async () => {
       .map(fieldErrorMessage)
       .join('\n');
 
-  test('only approvers decide, and they decide once', () => {
+  test('only approvers can approve or deny, and the decision is final', () => {
     assert.equal(of('approval', { conditions: is('Approved') }), '');
     const added = 'status.conditions: Forbidden: updates may not add a condition of type "Approved"';
     assert.equal(of('status', { conditions: is('Approved') }), added);
@@ -68,7 +68,7 @@ suite('answers to requests for certificates', async () => {
     );
   });
 
-  test('only signers set the certificate, once', () => {
+  test('only signers can set the certificate, and only once', () => {
     assert.equal(of('status', { certificate }), '');
     assert.match(of('approval', { certificate }), /updates may not set certificate content$/);
     const again = of('status', { certificate: base64(`\n${request}`) }, { certificate });
@@ -80,7 +80,7 @@ suite('answers to requests for certificates', async () => {
     );
   });
 
-  test('what is stored already is accepted', () => {
+  test('errors that the stored object already has are tolerated', () => {
     const stored = { conditions: is('Approved', 'Denied', 'Approved'), certificate: base64('a') };
     assert.equal(of('status', { ...stored, conditions: [...stored.conditions, ...is('Mine')] }, stored), '');
   });

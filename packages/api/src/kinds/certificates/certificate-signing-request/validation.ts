@@ -1,4 +1,4 @@
-/** Validates requests for certificates, decisions about them, and what signers answer (`pkg/apis/certificates/validation`). */
+/** Validates CertificateSigningRequests, their approval, and the issued certificate (`pkg/apis/certificates/validation`). */
 import { attempt, errorMessage } from '@kubelab/component-base';
 import {
   duplicate,
@@ -57,7 +57,7 @@ export function* validateCertificateSigningRequest(
   old?: CertificateSigningRequest,
   subresource?: string,
 ): Errors {
-  // The request itself never changes, so an update only needs checks of what others add to it.
+  // The spec is immutable, so an update only needs its status checked.
   if (old === undefined) yield* validateSpec(csr.spec);
   else {
     yield* validateConditions(csr, old);
@@ -101,7 +101,7 @@ function ofType(conditions: Conditions, type: string): Conditions {
   return conditions.filter((condition) => condition.type === type);
 }
 
-/** Faults that the stored object already has are accepted. */
+/** Errors that the stored object already has are tolerated. */
 function* validateConditions(csr: CertificateSigningRequest, old: CertificateSigningRequest): Errors {
   const field = 'status.conditions';
   const conditions = csr.status?.conditions ?? [];
@@ -126,7 +126,7 @@ function* validateConditions(csr: CertificateSigningRequest, old: CertificateSig
       yield forbidden(field, `updates may not remove a condition of type "${type}"`);
 }
 
-/** Only approvers decide, and only signers set the certificate, once. */
+/** Only approvers may approve or deny. Only signers may set the certificate, and only once. */
 function* validateCertificate(
   csr: CertificateSigningRequest,
   old: CertificateSigningRequest,

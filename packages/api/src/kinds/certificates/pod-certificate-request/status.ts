@@ -1,4 +1,4 @@
-/** Validates what a signer answers to a request for a pod's certificate. */
+/** Validates the status that a signer writes to a PodCertificateRequest. */
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import { attempt } from '@kubelab/component-base';
 import { type FieldError, invalid, notSupported, OMITTED, tooLong } from '../../../field-errors.ts';
@@ -96,7 +96,7 @@ function issuedProblem(
   return names;
 }
 
-/** Clients refuse certificates with names that are not well-formed. */
+/** Clients reject certificates with malformed names. */
 function* nameProblems(leaf: X509Certificate): Errors {
   const { dnsNames, emailAddresses } = namesOfCertificate(leaf);
   for (const name of dnsNames) {

@@ -10,7 +10,7 @@ import { validatePodCertificateRequest } from './validation.ts';
 
 const NOW_MS = Date.parse('2026-05-01T10:00:00Z');
 const HOUR_MS = 3_600_000;
-/** Certificates of the lab's authority begin this long before they are made. */
+/** The lab's certificate authority backdates certificates by this much. */
 const SKEW_MS = 300_000;
 
 const metadata = { name: 'x', namespace: 'ns', uid: 'u', resourceVersion: '1', creationTimestamp: 't' };
@@ -37,10 +37,10 @@ function withSpec(more: object, status?: PodCertificateRequestStatus): PodCertif
 const messages = (errors: Iterable<Parameters<typeof fieldErrorMessage>[0]>) =>
   [...errors].map(fieldErrorMessage).join('\n');
 
-suite('requests for certificates of pods', () => {
+suite('PodCertificateRequest spec', () => {
   const of = (more: object) => messages(validatePodCertificateRequest(withSpec(more)));
 
-  test('a request says who asks, and how long the certificate lasts', () => {
+  test("the requester's identity and the certificate's lifetime are validated", () => {
     assert.equal(of({}), '');
     assert.match(of({ maxExpirationSeconds: 90_000 }), /must be in the range \[3600, 86400\]/);
     assert.equal(of({ signerName: 'example.com/a', maxExpirationSeconds: 90_000 }), '');
@@ -53,7 +53,7 @@ suite('requests for certificates of pods', () => {
     );
   });
 
-  test('the key comes in a request that it signed', () => {
+  test('the public key must come in a self-signed request', () => {
     const field = 'spec.stubPKCS10Request: ';
     assert.equal(of({ stubPKCS10Request: 'AAAA' }), `${field}Invalid value: must be a valid PKCS#10 CSR`);
     const long = Buffer.alloc(10 * 1024 + 1).toString('base64');
@@ -64,7 +64,7 @@ suite('requests for certificates of pods', () => {
     assert.equal(wrong, `${field}Invalid value: invalid signature`);
   });
 
-  test('older kubelets send a key, and the UID of the pod signed by it', () => {
+  test("older kubelets can send a public key and a signature of the pod's UID", () => {
     const keys = generateKeyPairSync('ed25519');
     const pkixPublicKey = keys.publicKey.export({ type: 'spki', format: 'der' }).toString('base64');
     const proof = (text: string) => sign(null, Buffer.from(text), keys.privateKey).toString('base64');
@@ -82,13 +82,13 @@ suite('requests for certificates of pods', () => {
     assert.equal(of({ ...old, pkixPublicKey: p256.toString('base64'), proofOfPossession: ecProof }), '');
   });
 
-  test('nothing in the request can be changed', () => {
+  test('the spec is immutable', () => {
     const changed = validatePodCertificateRequest(withSpec({ podName: 'q' }), withSpec({}));
     assert.match(messages(changed), /^spec: Invalid value: .*field is immutable$/);
   });
 });
 
-suite('answers to requests for certificates of pods', async () => {
+suite('PodCertificateRequest status', async () => {
   const authority = await createAuthority('signer', NOW_MS);
   const issue = (pem: string, hours: number) =>
     signCertificateRequest(authority, pem, {
@@ -124,7 +124,7 @@ suite('answers to requests for certificates of pods', async () => {
     return messages(found).replaceAll(/"-----BEGIN[^"]*"/g, '…');
   };
 
-  test('there is one outcome, and it is final', () => {
+  test('a request has only one outcome, which is final', () => {
     assert.equal(of(issued), '');
     assert.equal(of({ conditions: [condition('Denied')] }), '');
     assert.match(
@@ -153,7 +153,7 @@ suite('answers to requests for certificates of pods', async () => {
     assert.match(of({ certificateChain: chain }), /status is immutable unless transitioning to "Issued"/);
   });
 
-  test('the chain begins with a certificate for the requested key', async () => {
+  test('the chain must begin with a certificate for the requested key', async () => {
     const chainOf = (certificateChain: string) => of({ ...issued, certificateChain });
     const at = 'status.certificateChain: Invalid value: ';
     assert.equal(chainOf(''), `${at}"": issued certificate chain must contain at least one certificate`);
@@ -166,7 +166,7 @@ suite('answers to requests for certificates of pods', async () => {
     assert.match(chainOf(chain.repeat(200)), /Too long: may not be more than 102400 bytes/);
   });
 
-  test('the times are those of the certificate, which lasts an hour at least', async () => {
+  test('the times must match the certificate, which must be valid for at least an hour', async () => {
     assert.match(
       of({ ...issued, notBefore: timeText(NOW_MS + 1000) }),
       /^status.notBefore: .*encoded in the leaf/,

@@ -1,4 +1,4 @@
-/** Validates requests of kubelets for certificates of pods. */
+/** Validates the PodCertificateRequests that kubelets create. */
 import { constants, type KeyObject, verify } from 'node:crypto';
 import { attempt } from '@kubelab/component-base';
 import { invalid, OMITTED, required, tooLong } from '../../../field-errors.ts';
@@ -56,7 +56,7 @@ function* validateSpec(spec: PodCertificateRequestSpec): Errors {
   yield* validateKey(spec);
 }
 
-/** Annotations for the signer have names with a domain. */
+/** The keys of annotations for the signer must have a domain prefix. */
 function* validateUserAnnotations(annotations: Record<string, string> | undefined, field: string): Errors {
   const wrong = [...validateAnnotations(annotations, field)];
   yield* wrong;
@@ -66,7 +66,7 @@ function* validateUserAnnotations(annotations: Record<string, string> | undefine
       yield invalid(field, key.toLowerCase(), 'must be a domain-prefixed key (such as "acme.io/foo")');
 }
 
-/** The key comes in a request that it has signed, or, as older kubelets send it, with a signature of the pod's UID. */
+/** The public key comes in a self-signed PKCS #10 request. Older kubelets send it separately, with a signature of the pod's UID. */
 function* validateKey(spec: PodCertificateRequestSpec): Errors {
   const request = bytesOf(spec.stubPKCS10Request);
   const publicKey = bytesOf(spec.pkixPublicKey);
@@ -80,7 +80,7 @@ function* validateKey(spec: PodCertificateRequestSpec): Errors {
   }
 }
 
-/** Only the key and the signature count: nothing that the request says about its subject is used. */
+/** Only the key and the signature are checked. The subject of the request is ignored. */
 function* validateStub(der: Buffer): Errors {
   if (der.length > KEY_BYTES_MAX) {
     yield tooLong(REQUEST, KEY_BYTES_MAX);

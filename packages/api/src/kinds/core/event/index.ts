@@ -8,7 +8,7 @@ import { columns, UNKNOWN } from '../../shared/table.ts';
 import { eventFields } from './fields.ts';
 
 /** Events about cluster-scoped objects are in one of these namespaces. */
-const HOMES_OF_CLUSTER_EVENTS = ['', 'default', 'kube-system'];
+const CLUSTER_EVENT_NAMESPACES = ['', 'default', 'kube-system'];
 
 export const eventRules: KindRules<Event> = {
   allowsCreateOnUpdate: true,
@@ -51,7 +51,7 @@ export const eventRules: KindRules<Event> = {
 function* validateEvent(event: Event): Errors {
   const about = event.involvedObject?.namespace ?? '';
   const namespace = event.metadata.namespace ?? '';
-  const isHome = about === '' ? HOMES_OF_CLUSTER_EVENTS.includes(namespace) : about === namespace;
+  const isHome = about === '' ? CLUSTER_EVENT_NAMESPACES.includes(namespace) : about === namespace;
   if (!isHome) yield invalid('involvedObject.namespace', about, 'does not match event.namespace');
   if (!event.eventTime) return;
   // Events of `events.k8s.io` must name the reporter and the action.
@@ -73,13 +73,13 @@ function lastSeen(event: Event, first: string, nowMs: number): string {
   return last === UNKNOWN ? first : last;
 }
 
-/** `pod/web-0`. */
+/** For example, `pod/web-0`. */
 function target({ involvedObject }: Event): string {
   const kind = (involvedObject?.kind ?? '').toLowerCase();
   return involvedObject?.name ? `${kind}/${involvedObject.name}` : kind;
 }
 
-/** `kubelet, node-1`. */
+/** For example, `kubelet, node-1`. */
 function source(event: Event): string {
   const component = event.source?.component || event.reportingComponent || '';
   const host = event.source?.host || event.reportingInstance || '';

@@ -94,9 +94,9 @@ function* validateNamespace(namespace: Namespace): Errors {
 
 function* validateNamespaceStatus({ metadata, status }: Namespace): Errors {
   const phase = status?.phase ?? '';
-  const isEnding = metadata.deletionTimestamp !== undefined;
-  if (phase === (isEnding ? 'Terminating' : 'Active')) return;
-  const why = isEnding
+  const isBeingDeleted = metadata.deletionTimestamp !== undefined;
+  if (phase === (isBeingDeleted ? 'Terminating' : 'Active')) return;
+  const why = isBeingDeleted
     ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
     : "may only be 'Active' if `deletionTimestamp` is empty";
   yield invalid('status.Phase', phase, why);

@@ -38,7 +38,7 @@ export function* validatePersistentVolumeClaim(
   }
 }
 
-/** The class of old claims is in an annotation, from which it may move to its field. */
+/** Old claims name their storage class in an annotation. An update may copy it to `storageClassName`. */
 function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const annotated = old.metadata.annotations?.[OLD_CLASS];
   return (
@@ -49,7 +49,7 @@ function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentV
   );
 }
 
-/** All is fixed, except for what the volume binder sets, and for the size and the attributes of bound claims. */
+/** The spec is immutable, except for the fields that the volume binder sets, and the size and attributes class of a bound claim. */
 function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const isBound = claim.status?.phase === 'Bound';
   const [now, before] = [claim.spec, old.spec];
@@ -76,7 +76,7 @@ function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): 
   );
 }
 
-/** A claim may ask for less again if its volume has not grown yet. */
+/** A claim's request may be reduced again if its volume has not been expanded yet. */
 function* validateGrowth(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): Errors {
   const [wanted, before] = [claim, old].map(({ spec }) => spec?.resources?.requests?.['storage']);
   if (!isQuantity(wanted) || !isQuantity(before) || compareQuantities(wanted, before) >= 0) return;
@@ -109,7 +109,7 @@ export function* validateClaimStatus({ spec, status = {} }: PersistentVolumeClai
   }
 }
 
-/** Of Kubernetes' own resources a claim only has storage. */
+/** `storage` is the only built-in resource name that a claim can have. */
 function* claimResource(name: string, path: string): Errors {
   const reasons = qualifiedNameErrors(name);
   yield* because(path, name, reasons);

@@ -98,7 +98,7 @@ export function phaseOf(object: {
   return object.metadata.deletionTimestamp === undefined ? (object.status?.phase ?? '') : 'Terminating';
 }
 
-/** The annotation is older than the field, and counts first. */
+/** The legacy annotation takes precedence over the field. */
 export function classOf(
   { annotations }: ObjectMeta,
   spec: { readonly storageClassName?: string | undefined },

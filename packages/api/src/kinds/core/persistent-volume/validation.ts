@@ -14,7 +14,7 @@ import { noBacksteps } from '../../shared/pod-template/file-paths.ts';
 import { notBelowZero, positiveAmount } from '../../shared/resources.ts';
 import { COMMON_SOURCES, type SourceRules, validateSourceOf } from '../../shared/volume-sources.ts';
 
-/** In the order in which they are examined: of several sources in one volume the first one counts. */
+/** The order matters: if a volume has several sources, the first one is used. */
 const SOURCES: SourceRules<PersistentVolumeSpec> = {
   hostPath: COMMON_SOURCES.hostPath,
   gcePersistentDisk: COMMON_SOURCES.gcePersistentDisk,
@@ -107,7 +107,7 @@ function* validateAttributesClass({ csi, volumeAttributesClassName: name }: Pers
     yield required('spec.csi', 'has to be specified when using volumeAttributesClassName');
 }
 
-/** A volume stays what it is. The secret for its growth may be added. */
+/** The volume source is immutable, except that `controllerExpandSecretRef` may be added. */
 function* validateChange(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Errors {
   const isSame = SOURCE_NAMES.every((kind) => {
     const mayGetSecret =
@@ -139,7 +139,7 @@ const NEW_KEYS: Readonly<Record<string, string>> = {
   'failure-domain.beta.kubernetes.io/zone': 'topology.kubernetes.io/zone',
 };
 
-/** Labels of nodes that have got a new name may be renamed. */
+/** Deprecated node labels may be replaced by their new names. */
 function isSameAffinity(affinity: VolumeNodeAffinity | undefined, old: VolumeNodeAffinity): boolean {
   const renamed = old.required?.nodeSelectorTerms.map(
     (term, index): NodeSelectorTerm => ({
@@ -155,7 +155,7 @@ function isSameAffinity(affinity: VolumeNodeAffinity | undefined, old: VolumeNod
   return semanticEqual(affinity, renamed && { required: { nodeSelectorTerms: renamed } });
 }
 
-/** The volume of a VolumeAttachment that has no PersistentVolume: only what its driver needs. */
+/** Validates a VolumeAttachment's inline volume, which may only have the fields that the driver needs. */
 export function* validateInlineVolume(spec: PersistentVolumeSpec, path: string): Errors {
   const why = 'may not be specified in the context of inline volumes';
   if (spec.claimRef !== undefined) yield forbidden(`${path}.claimRef`, why);

@@ -9,7 +9,7 @@ export const podFields: FieldRules<Pod> = {
   'spec.hostNetwork': (pod) => pod.spec.hostNetwork ?? false,
   'status.phase': (pod) => pod.status?.phase,
   'status.podIP': (pod) => pod.status?.podIPs?.[0]?.ip ?? pod.status?.podIP,
-  // Old clients ask for the node by this name.
+  // A legacy alias of `spec.nodeName`.
   'spec.host': (pod) => pod.spec.nodeName,
   'status.nominatedNodeName': (pod) => pod.status?.nominatedNodeName,
 };

@@ -12,7 +12,7 @@ import { firstPodStatus, keepToEphemeralContainers, keepToResources, mergeLabelK
 import { podPrinter } from './table.ts';
 import { validatePod } from './validation.ts';
 
-/** What pods share with the templates of workloads, which is most of their spec, is in `shared/pod-template`. */
+/** Most rules for the spec are shared with pod templates, and are in `shared/pod-template`. */
 export const podRules: KindRules<Pod> = {
   podSpecPath: 'spec',
   applyDefaults: defaultPod,
@@ -38,7 +38,7 @@ export const podRules: KindRules<Pod> = {
 };
 
 function gracePeriod(pod: Pod, asked: number | undefined): number {
-  // No container runs (yet or any more), so there is nothing to wait for.
+  // No container is running, so there is nothing to wait for.
   if (!pod.spec.nodeName || isPodTerminal(pod)) return 0;
   const seconds = asked ?? pod.spec.terminationGracePeriodSeconds ?? 0;
   return seconds < 0 ? 1 : seconds;

@@ -40,12 +40,12 @@ const antiAffinity = (term: object) => ({
 
 const BAD_PODS: [name: string, object, RegExp][] = [
   [
-    'a node before the gates are gone',
+    'a nodeName while it has scheduling gates',
     pod({ nodeName: 'n', schedulingGates: [{ name: 'g' }] }),
     /^spec\.nodeName: Forbidden: cannot be set until/,
   ],
   [
-    'a network setting of the host',
+    'a network sysctl with hostNetwork',
     pod({ hostNetwork: true, securityContext: { sysctls: [{ name: 'net.core.somaxconn', value: '1' }] } }),
     /may not be specified when 'hostNetwork' is true/,
   ],
@@ -90,7 +90,7 @@ const BAD_PODS: [name: string, object, RegExp][] = [
     /must not be specified when labelSelector is not set/,
   ],
   [
-    'label keys that are selected too',
+    'label keys that are also in the selector',
     {
       ...pod(antiAffinity({ ...selected, matchLabelKeys: ['a'] })),
       metadata: { ...metadata, labels: { a: 'b' } },
@@ -98,7 +98,7 @@ const BAD_PODS: [name: string, object, RegExp][] = [
     /exists in both matchLabelKeys and labelSelector/,
   ],
   [
-    'two projected files of one name',
+    'two projected files with the same name',
     pod({
       volumes: [
         {
@@ -120,7 +120,7 @@ const BAD_PODS: [name: string, object, RegExp][] = [
     /HugePages require cpu or memory/,
   ],
   [
-    'a deletion cost that is no number',
+    'a deletion cost that is not a number',
     {
       ...pod({}),
       metadata: { ...metadata, annotations: { 'controller.kubernetes.io/pod-deletion-cost': '+1' } },
@@ -145,7 +145,7 @@ const BAD_PODS: [name: string, object, RegExp][] = [
     /csi\.driver: Required value/,
   ],
   [
-    'a block device that is no claim',
+    'a block device that is not from a claim',
     withContainer(
       { volumeDevices: [{ name: 'v', devicePath: '/dev/x' }] },
       { volumes: [{ name: 'v', emptyDir: {} }] },
@@ -154,7 +154,7 @@ const BAD_PODS: [name: string, object, RegExp][] = [
   ],
 ];
 for (const [name, fields, message] of BAD_PODS)
-  test(`a pod is refused for ${name}`, () => assert.match(problems(PODS, fields).join('\n'), message));
+  test(`a pod is rejected for ${name}`, () => assert.match(problems(PODS, fields).join('\n'), message));
 
 const GOOD_PODS: [name: string, object][] = [
   [
@@ -185,7 +185,7 @@ const GOOD_PODS: [name: string, object][] = [
 for (const [name, fields] of GOOD_PODS)
   test(`a pod may have ${name}`, () => assert.deepEqual(problems(PODS, fields), []));
 
-test('a gated pod’s place can be narrowed, and its pod affinity cannot change', () => {
+test("a gated pod's node selection can be narrowed, but its pod affinity cannot change", () => {
   const term = { matchExpressions: [{ key: 'zone', operator: 'In', values: ['a'] }] };
   const required = (...nodeSelectorTerms: object[]) => ({
     requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms },
@@ -231,7 +231,11 @@ const BAD_JOBS: [name: string, object, RegExp][] = [
     job({ selector: { matchLabels: { a: 'b' } } }, { metadata: { labels: { a: 'b' } } }),
     /`selector` not auto-generated/,
   ],
-  ['labels that are the server’s', job({}, { metadata: { labels: { 'job-name': 'other' } } }), /must be 'x'/],
+  [
+    'labels that are reserved for the generated selector',
+    job({}, { metadata: { labels: { 'job-name': 'other' } } }),
+    /must be 'x'/,
+  ],
   ['exit code 0', failing(onCodes({ values: [0, 1] })), /must not be 0 for the In operator/],
   [
     'an unknown container',
@@ -258,7 +262,7 @@ const BAD_JOBS: [name: string, object, RegExp][] = [
     /error parsing succeededIndexes: non-increasing order/,
   ],
   [
-    'failed indexes without a limit each',
+    'maxFailedIndexes without backoffLimitPerIndex',
     job({ completions: 5, completionMode: 'Indexed', maxFailedIndexes: 1 }),
     /backoffLimitPerIndex: Required value: when maxFailedIndexes/,
   ],
@@ -272,9 +276,9 @@ const BAD_JOBS: [name: string, object, RegExp][] = [
   ],
 ];
 for (const [name, fields, message] of BAD_JOBS)
-  test(`a job is refused for ${name}`, () => assert.match(problems(JOBS, fields).join('\n'), message));
+  test(`a job is rejected for ${name}`, () => assert.match(problems(JOBS, fields).join('\n'), message));
 
-test('a job with manualSelector brings its own', () => {
+test('a job with manualSelector can set its own selector', () => {
   const own = { metadata: { labels: { a: 'b' } } };
   assert.deepEqual(
     problems(JOBS, job({ manualSelector: true, selector: { matchLabels: { a: 'b' } } }, own)),
@@ -282,7 +286,7 @@ test('a job with manualSelector brings its own', () => {
   );
 });
 
-test('a stored pod whose spec would be refused today can still get a label, but no other invalid spec', () => {
+test('a stored pod with a now-invalid spec can be relabelled, but new spec errors are rejected', () => {
   const stored = created(PODS, pod({ schedulerName: 's', hostname: 'Not A Name' }));
   stored.metadata.resourceVersion = '1';
   const labelled = structuredClone(stored);

@@ -34,7 +34,7 @@ export const podQuota: QuotaRules<Pod> = {
   demand: missingResources,
 };
 
-/** The usage of a pod. One that has ended only counts as an object. */
+/** The quota usage of a pod. A terminated pod only counts towards the object count. */
 function podUsage(pod: SeenPod, nowMs: number): MutableResourceList {
   if (isPodTerminal(pod) || isPastGrace(pod, nowMs)) return {};
   const usage = computeUsage(podTotal(pod, 'requests'), podTotal(pod, 'limits'));
@@ -48,7 +48,9 @@ function isPastGrace({ metadata }: SeenPod, nowMs: number): boolean {
   return nowMs > Date.parse(deletionTimestamp);
 }
 
-/** All containers with the sidecars, or one init container with the sidecars before it. Resources of the pod as a whole replace the sum. */
+/**
+ * The larger of all containers plus sidecars, and any one init container plus the sidecars before it. Pod-level resources take precedence.
+ */
 function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
   const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
   // Until a resize has taken effect, the quota is charged the larger of a container's old and new amounts.
@@ -71,7 +73,7 @@ function textOf(list: ResourceList | undefined): MutableResourceList {
   return addLists(list, undefined);
 }
 
-/** `cpu`, `requests.cpu`, `limits.cpu` and so on. Of extended resources only the requests are counted. */
+/** Returns `cpu`, `requests.cpu`, `limits.cpu` and so on. For extended resources, only requests are counted. */
 function computeUsage(requests: ResourceList, limits: ResourceList): MutableResourceList {
   const usage: MutableResourceList = {};
   for (const name of NATIVE) {
@@ -98,7 +100,7 @@ function isPodResource(name: string): boolean {
   return name.startsWith('requests.') && bare.includes('/');
 }
 
-/** Names the containers that lack amounts which the quota counts; undefined if there are none. */
+/** Names the containers that omit a request or limit that the quota tracks. Returns undefined if there are none. */
 function missingResources({ spec }: SeenPod, names: readonly string[]): string | undefined {
   const required = names.filter((name) => REQUIRED_RESOURCES.has(name)).toSorted();
   const isSpecified = (

@@ -28,7 +28,7 @@ function* validateNodeAffinityUpdate(now: NodeAffinity | undefined, old: NodeAff
   if (before.length === 0) return;
   const terms = now?.[REQUIRED]?.nodeSelectorTerms ?? [];
   const path = `spec.affinity.nodeAffinity.${REQUIRED}.nodeSelectorTerms`;
-  // Terms are alternatives, so an additional one would allow more nodes.
+  // Terms are ORed, so adding one would allow more nodes.
   if (terms.length !== before.length) {
     yield invalid(path, terms, 'no additions/deletions to non-empty NodeSelectorTerms list are allowed');
     return;

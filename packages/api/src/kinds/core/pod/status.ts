@@ -1,4 +1,4 @@
-/** What a kubelet reports of a pod: addresses, conditions, and containers that do not come back when their restart policy forbids it. */
+/** Validates the pod status that a kubelet reports: addresses, conditions, and container restarts that the restart policy forbids. */
 import {
   type FieldError,
   forbidden,
@@ -15,7 +15,7 @@ import { validatePodAnnotationsUpdate } from '../../shared/pod-template/annotati
 
 const PATH = 'status';
 const NOT_NEGATIVE = 'must be a non-negative integer';
-/** Kubernetes' own conditions, which are the commonest. */
+/** The built-in condition types. Most conditions have one of these. */
 const SYSTEM_CONDITIONS = new Set(['Initialized', 'PodScheduled', 'Ready']);
 
 export function* validatePodStatus(pod: Pod, old: Pod): Errors {
@@ -49,7 +49,7 @@ function* validateNomination(pod: Pod, old: Pod): Errors {
   if (old.spec.nodeName) yield forbidden(path, 'may not be set on pods that are already bound to a node');
 }
 
-/** A container that has ended stays so, unless a policy lets it start again. */
+/** A terminated container must stay terminated, unless its restart policy allows a restart. */
 function* validateTransitions(pod: Pod, old: Pod): Errors {
   const { spec } = old;
   const all = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
@@ -99,7 +99,7 @@ function* validateClaims({ spec, status }: Pod): Errors {
 
 type Addresses = readonly { readonly ip?: string | undefined }[];
 
-/** One address, or one of each family. */
+/** Allows one address, or one for each IP family. */
 function* validateAddresses(list: Addresses, old: Addresses, path: string): Iterable<FieldError> {
   const known = old.map(({ ip = '' }) => ip);
   for (const [index, { ip }] of list.entries()) yield* ipAddress(`${path}[${index}]`, ip, known);

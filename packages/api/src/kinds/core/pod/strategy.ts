@@ -1,4 +1,4 @@
-/** What the server itself changes in a pod, and what its subresources may change. */
+/** Changes that the server makes to a pod, and the fields that each subresource may change. */
 import type { Container, LabelSelector, Pod } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
 import { podQosClass } from '../../../helpers/pod-resources.ts';

@@ -34,11 +34,11 @@ interface Summary {
   containerCount: number;
   readyCount: number;
   restartCount: number;
-  /** The latest end of a restarted container, in ms. */
+  /** When a restarted container last terminated, in ms. */
   lastRestartMs: number | undefined;
 }
 
-/** The deletion and the phase are considered after the containers. */
+/** Deletion and the pod's phase can override the reason that comes from the containers. */
 function statusOf(pod: Pod, reason: string): string {
   if (pod.metadata.deletionTimestamp === undefined) return reason;
   if (pod.status?.reason === NODE_UNREACHABLE) return 'Unknown';
@@ -111,7 +111,7 @@ function summarizeRunning(pod: Pod, sidecars: ReadonlySet<string>, summary: Summ
       summary.readyCount += 1;
     }
   }
-  // One container has completed. What the others do counts more.
+  // A completed container does not determine the status if others are still running or have failed.
   if (summary.reason === 'Completed') {
     if (isAnyRunning && isPodReady(pod)) summary.reason = 'Running';
     else if (failure !== '') summary.reason = failure;

@@ -46,7 +46,7 @@ function* validateSecret(secret: Secret, old?: Secret): Errors {
 
 const ACCOUNT_NAME = 'kubernetes.io/service-account.name';
 
-/** Keys that secrets of known types must have. A Map, because types come from outside and an object has inherited members. */
+/** The keys that each built-in Secret type requires. It is a Map so that a type such as `constructor` finds no inherited property. */
 const REQUIRED_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ['kubernetes.io/dockercfg', ['.dockercfg']],
   ['kubernetes.io/dockerconfigjson', ['.dockerconfigjson']],
@@ -74,7 +74,7 @@ function isJson(base64: string): boolean {
   return attempt<unknown>(() => JSON.parse(Buffer.from(base64, 'base64').toString('utf8'))) !== undefined;
 }
 
-/** A TLS Secret is stored whatever it contains, but a server could not use it. */
+/** Warns about a TLS Secret whose contents a server could not use. The Secret is still stored. */
 function* secretWarnings({ type, data }: Secret): Iterable<string> {
   if (type !== 'kubernetes.io/tls') return;
   const textOf = (name: string) => Buffer.from(data?.[name] ?? '', 'base64').toString();

@@ -60,7 +60,7 @@ export function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
   }
 }
 
-/** The allocator asks this, because the range is a flag of the API server (`--service-node-port-range`). */
+/** Called by the allocator, because the range comes from the API server's `--service-node-port-range`. */
 export function nodePortRangeError(
   field: string,
   port: number,
@@ -74,7 +74,7 @@ export function nodePortRangeError(
   );
 }
 
-/** The error of a Service that asks for the node port of another one; undefined if it does not ask for `port`. */
+/** The error for a Service that requests a node port that is already allocated. Returns undefined if it does not request `port`. */
 export function takenNodePortError(spec: ServiceSpec | undefined, port: number): FieldError | undefined {
   const index = (spec?.ports ?? []).findIndex(({ nodePort }) => nodePort === port);
   if (index < 0 && spec?.healthCheckNodePort !== port) return undefined;

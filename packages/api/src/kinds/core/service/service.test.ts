@@ -1,4 +1,4 @@
-/** Services and what belongs to them: EndpointSlices, ServiceCIDRs and IPAddresses. */
+/** Tests Services, EndpointSlices, ServiceCIDRs and IPAddresses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Place, problems } from '../../../testing/problems.ts';
@@ -15,7 +15,7 @@ const service = (spec: object, annotations?: object) => ({
 const at = (clusterIPs: string[], more: object = {}) =>
   service({ clusterIP: clusterIPs[0], clusterIPs, ...more });
 
-test('the annotations of a Service agree with each other and with its type', () => {
+test("a Service's annotations must be consistent with each other and with its type", () => {
   const mode = 'service.kubernetes.io/topology-mode';
   const hints = 'service.kubernetes.io/topology-aware-hints';
   assert.equal(problems(SERVICES, service({}, { [mode]: 'Auto', [hints]: 'Auto' })), '');
@@ -35,7 +35,7 @@ test('the annotations of a Service agree with each other and with its type', () 
   assert.match(problems(SERVICES, service({}, { [ranges]: '' })), /may only be used when `type` is/);
 });
 
-test('cluster IPs fit each other, and the families that the Service names', () => {
+test('cluster IPs must be consistent with each other and with ipFamilies', () => {
   assert.equal(problems(SERVICES, at(['10.0.0.1', 'fd00::1'], { ipFamilies: ['IPv4', 'IPv6'] })), '');
   for (const [fields, message] of [
     [at(['10.0.0.1', '10.0.0.2']), /^spec\.clusterIPs: .*no more than one IP for each IP family$/],
@@ -48,7 +48,7 @@ test('cluster IPs fit each other, and the families that the Service names', () =
     assert.match(problems(SERVICES, fields), message);
 });
 
-test('the second address and family of a Service may come and go, the first ones may not', () => {
+test("a Service's secondary IP and family can be added or removed, but the primary ones are immutable", () => {
   const one = at(['10.0.0.1'], { ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' });
   const two = at(['10.0.0.1', 'fd00::1'], {
     ipFamilies: ['IPv4', 'IPv6'],
@@ -75,7 +75,7 @@ const slice = (endpoint: object, addressType = 'IPv4') => ({
 });
 const names = (count: number) => Array.from({ length: count }, (_, index) => ({ name: `n${index}` }));
 
-test('the hints and the topology of an endpoint are limited', () => {
+test('the hints and topology of an endpoint have size limits', () => {
   assert.equal(problems(SLICES, slice({ hints: { forZones: names(8), forNodes: names(8) } })), '');
   const labels = Object.fromEntries(names(17).map(({ name }) => [name, 'x']));
   for (const [endpoint, message] of [
@@ -94,13 +94,13 @@ test('the hints and the topology of an endpoint are limited', () => {
     assert.match(problems(SLICES, slice(endpoint)), message);
 });
 
-test('addresses that are names are whole domain names', () => {
+test('FQDN addresses must be fully qualified domain names', () => {
   const named = (name: string) => problems(SLICES, slice({ addresses: [name] }, 'FQDN'));
   assert.equal(named('example.com.'), '');
   assert.match(named('example'), /should be a domain with at least two segments separated by dots$/);
 });
 
-test('an external address that is no address gets one error', () => {
+test('an invalid external IP causes only one error', () => {
   const found = problems(SERVICES, service({ externalIPs: ['host.example.com', '127.0.0.1'] }));
   assert.match(
     found,
@@ -108,13 +108,13 @@ test('an external address that is no address gets one error', () => {
   );
 });
 
-test('endpoints that are older than a rule stay until they change', () => {
+test('stored invalid endpoints are accepted until they change', () => {
   const old = slice({ hints: { forZones: names(9) } });
   assert.equal(problems(SLICES, { ...old, ports: [{ name: 'web', port: 80 }] }, old), '');
   assert.match(problems(SLICES, slice({ hints: { forZones: names(10) } }), old), /Too many: 10/);
 });
 
-test('ServiceCIDRs and IPAddresses are written in their canonical form', () => {
+test('ServiceCIDRs and IPAddresses must be in canonical form', () => {
   const range = (...cidrs: string[]) => ({ spec: { cidrs } });
   assert.equal(problems(RANGES, range('10.0.0.0/24', 'fd00::/112')), '');
   assert.match(
@@ -134,7 +134,7 @@ test('ServiceCIDRs and IPAddresses are written in their canonical form', () => {
   );
 });
 
-test('a ServiceCIDR can get a second family, and changes in no other way', () => {
+test('a ServiceCIDR can get a second family, and is otherwise immutable', () => {
   const range = (...cidrs: string[]) => ({ spec: { cidrs } });
   const one = range('10.0.0.0/24');
   assert.equal(problems(RANGES, range('10.0.0.0/24', 'fd00::/112'), one), '');

@@ -134,7 +134,7 @@ function* validateExternalIp(ip: string, path: string): Errors {
   yield* found === NONE ? reachableIp(path, ip) : found;
 }
 
-/** `annotation` lists the networks that may use the load balancer. It is older than the field, and counts if that is empty. */
+/** `annotation` is the legacy form of `loadBalancerSourceRanges`. It is used if that field is empty. */
 function* validateLoadBalancer(spec: ServiceSpec, annotation: string | undefined): Errors {
   const isBalancer = spec.type === 'LoadBalancer';
   const ranges = spec.loadBalancerSourceRanges ?? [];
@@ -201,13 +201,13 @@ function isHeadless({ clusterIP, clusterIPs }: ServiceSpec): boolean {
   return (clusterIPs?.[0] ?? clusterIP) === 'None';
 }
 
-/** The second address may come and go; going takes the policy `SingleStack`. */
+/** The secondary cluster IP may be added or removed. Removing it requires the policy `SingleStack`. */
 function* validateChangedAddresses(spec: ServiceSpec, old: ServiceSpec): Errors {
   if (isHeadless(spec) && isHeadless(old)) return;
   const [before, after] = [addressesOf(old), addressesOf(spec)];
   if (before.length > 0 && after.length === 0)
     yield invalid('spec.clusterIPs[0]', after, 'primary clusterIP can not be unset');
-  for (const index of changedPlaces(before, after))
+  for (const index of changedIndexes(before, after))
     yield invalid(`spec.clusterIPs[${index}]`, after, 'may not change once set');
   if (before.length > 1 && after.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
     const why = "must be set to 'SingleStack' when releasing the secondary clusterIP";
@@ -219,8 +219,8 @@ function addressesOf({ clusterIP, clusterIPs }: ServiceSpec): readonly string[] 
   return clusterIPs ?? (clusterIP ? [clusterIP] : []);
 }
 
-/** The places with another value than before. Only the first one counts if the length has changed. */
-function changedPlaces(before: readonly string[], after: readonly string[]): number[] {
+/** Returns the indexes whose values changed. If the length changed, only the first element is compared. */
+function changedIndexes(before: readonly string[], after: readonly string[]): number[] {
   const compared = before.length === after.length ? before.length : Math.min(before.length, after.length, 1);
   return before.slice(0, compared).flatMap((value, index) => (after[index] === value ? [] : [index]));
 }
@@ -232,7 +232,7 @@ function* validateChangedFamilies(spec: ServiceSpec, old: ServiceSpec): Errors {
     yield invalid(path, after, 'primary ipFamily can not be unset');
   // Upstream shows the addresses if the number of families has changed too.
   const shown = before.length === after.length ? after : addressesOf(spec);
-  for (const _ of changedPlaces(before, after)) yield invalid(path, shown, 'may not change once set');
+  for (const _ of changedIndexes(before, after)) yield invalid(path, shown, 'may not change once set');
   if (before.length > 1 && after.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
     const why = "must be set to 'SingleStack' when releasing the secondary ipFamily";
     yield invalid('spec.ipFamilyPolicy', spec.ipFamilyPolicy, why);

@@ -14,7 +14,7 @@ const DEPRECATED = {
   deprecatedSource: 'source',
 } as const;
 
-/** These events are stored as those of the core group, whose defaults, validation and columns apply after the conversion. */
+/** These events are stored as core events. Defaults, validation and columns are applied after the conversion. */
 export const newEventRules: KindRules = {
   allowsCreateOnUpdate: true,
   conversions: {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resourceClaimQuota } from './quota.ts';
 
-test('a claim is charged for the most devices that it can get from each class', () => {
+test('a claim is charged for the maximum number of devices that it can get from each class', () => {
   const firstAvailable = [
     { name: 'two', deviceClassName: 'gpu', count: 2 },
     { name: 'four', deviceClassName: 'gpu', count: 4 },

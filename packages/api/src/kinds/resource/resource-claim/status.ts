@@ -139,7 +139,7 @@ function* validateNetworkData(data: NetworkDeviceData, path: string): Errors {
   });
 }
 
-/** `10.9.8.7/24`: an address with the size of its network, in its canonical form. */
+/** Requires an address with a prefix length in canonical form, such as `10.9.8.7/24`. */
 function* interfaceAddress(path: string, text: string): Errors {
   const [address = '', bits = '', more] = text.split('/');
   const ip = parseIp(address);

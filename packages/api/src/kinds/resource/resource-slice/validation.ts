@@ -37,7 +37,7 @@ import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
 import * as check from '../checks.ts';
 
 const DEVICES_MAX = 128;
-/** The limit if a device has taints, counters or lists as attributes, because such devices are larger. */
+/** The lower limit that applies if any device has taints, counters or list attributes, because such devices are larger. */
 const LARGE_DEVICES_MAX = 64;
 const COUNTER_SETS_MAX = 8;
 const COUNTERS_MAX = 32;
@@ -88,7 +88,7 @@ const ONE_PLACE =
   'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required';
 
 function* validatePlaces(spec: ResourceSliceSpec): Errors {
-  const found = yield* usedPlaces(spec, 'spec', 'must be either unset or set to a non-empty string');
+  const found = yield* nodeSelectionFields(spec, 'spec', 'must be either unset or set to a non-empty string');
   if (spec.perDeviceNodeSelection === true) found.push('`perDeviceNodeSelection`');
   else if (spec.perDeviceNodeSelection === false)
     yield invalid('spec.perDeviceNodeSelection', false, 'must be either unset or set to true');
@@ -111,13 +111,13 @@ function* validateDevicePlace(device: Device, path: string, isOwn: boolean): Err
       );
     return;
   }
-  const found = yield* usedPlaces(device, path, 'must not be empty');
+  const found = yield* nodeSelectionFields(device, path, 'must not be empty');
   if (found.length === 0) yield required(path, ONE_OWN_PLACE);
   if (found.length > 1) yield invalid(path, `{${found.join(', ')}}`, ONE_OWN_PLACE);
 }
 
-/** Returns the names of the fields that say where the devices are. */
-function* usedPlaces(
+/** Validates the node selection fields, and returns the names of those that are set. */
+function* nodeSelectionFields(
   { nodeName, nodeSelector, allNodes }: Places,
   path: string,
   whenEmpty: string,
@@ -132,7 +132,7 @@ function* usedPlaces(
     found.push('`nodeSelector`');
     yield* validateNodeSelector(nodeSelector, `${path}.nodeSelector`);
     const terms = nodeSelector.nodeSelectorTerms ?? [];
-    // The selectors of several devices can only be joined if each has one term.
+    // The node selectors of several devices can only be combined if each has exactly one term.
     if (terms.length !== 1)
       yield invalid(
         `${path}.nodeSelector.nodeSelectorTerms`,
@@ -244,7 +244,7 @@ function* validatePolicy(policy: CapacityRequestPolicy, path: string, total: Qua
 interface Amounts {
   /** The whole capacity of the device. */
   readonly total: Quantity;
-  /** What a request gets that names no amount. */
+  /** The default for a request that specifies no amount. */
   readonly standard: Quantity;
 }
 

@@ -37,7 +37,7 @@ export function* validateAffinity(affinity: Affinity | undefined, path: string):
   if (node?.[REQUIRED] !== undefined) yield* validateNodeSelector(node[REQUIRED], `${ofNode}.${REQUIRED}`);
   for (const [{ weight, preference }, at] of withPaths(node?.[PREFERRED], `${ofNode}.${PREFERRED}`)) {
     yield* validateWeight(weight, at);
-    // A value that is not a valid label never matches, which does no harm in a preference.
+    // An invalid label value never matches, which is harmless in a preferred term.
     yield* validateNodeSelectorTerm(preference ?? {}, `${at}.preference`, false);
   }
   for (const kind of ['podAffinity', 'podAntiAffinity'] as const) {
@@ -108,8 +108,8 @@ function* validateTerm(term: Partial<PodAffinityTerm>, path: string): Errors {
 }
 
 /**
- * Keys whose values are taken from the pod's own labels. In a pod the selector already contains them, so a key is there twice if the user
- * has also selected by it.
+ * Validates `matchLabelKeys` and `mismatchLabelKeys`. For a pod, these keys have already been merged into the selector, so a key appears
+ * twice there if the user also selected on it.
  */
 function* validateLabelKeys(term: Partial<PodAffinityTerm>, path: string): Errors {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;

@@ -1,4 +1,4 @@
-/** Annotations of pods that Kubernetes itself reads. Some are older than the fields that have replaced them. */
+/** Pod annotations that Kubernetes itself reads. Some have since been replaced by fields. */
 import { forbidden, invalid } from '../../../field-errors.ts';
 import type { Container, EphemeralContainer, ObjectMeta, Pod, PodSpec } from '../../../generated/types.ts';
 import type { Errors } from '../checks.ts';
@@ -32,7 +32,7 @@ export function* validatePodAnnotations(annotations: Annotations, spec: PodSpec,
   }
 }
 
-/** Without a leading plus sign or zeros, so that equal costs are written alike. */
+/** A leading plus sign or leading zeros are not allowed, so each cost has only one spelling. */
 function isDeletionCost(text: string): boolean {
   return /^(0|-?[1-9]\d{0,9})$/.test(text) && Math.abs(Number(text)) <= INT32_MAX;
 }
@@ -43,7 +43,7 @@ function* validateSeccomp(profile: string, path: string): Errors {
   else yield invalid(path, profile, 'must be a valid seccomp profile');
 }
 
-/** The annotations that make a pod a mirror, or confine it, are fixed. */
+/** The mirror pod annotation and the security profile annotations are immutable. */
 export function* validatePodAnnotationsUpdate(pod: Pod, old: Pod): Errors {
   const [now, before] = [pod.metadata.annotations ?? {}, old.metadata.annotations ?? {}];
   if (now === before) return;
@@ -61,7 +61,7 @@ export function* validatePodAnnotationsUpdate(pod: Pod, old: Pod): Errors {
   }
 }
 
-/** A profile that is given both ways has to be the same. */
+/** A profile that is set by both a field and an annotation must be the same in both. */
 export function* validateProfilesMatch(
   { annotations = {} }: Pick<ObjectMeta, 'annotations'>,
   spec: PodSpec,
@@ -105,14 +105,14 @@ function* sameProfile(
     yield forbidden(`${at}.localhostProfile`, `${kind} profile in annotation and field must match`);
 }
 
-/** All containers, each with its place in the spec. */
+/** All containers, each with its field path. */
 export function containersOf(spec: PodSpec): readonly (readonly [path: string, container: AnyContainer])[] {
   return (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((kind) =>
     (spec[kind] ?? []).map((container, index) => [`${kind}[${index}]`, container] as const),
   );
 }
 
-/** For rules that few pods are subject to: cheaper than the list of all containers. */
+/** A cheaper alternative to `containersOf`, for rules that apply to few pods. */
 export function someContainer(spec: PodSpec, test: (container: AnyContainer) => boolean): boolean {
   return (
     (spec.containers ?? []).some(test) ||

@@ -201,7 +201,7 @@ function* validateMounts(container: AnyContainer, context: PodContext, path: str
   }
 }
 
-/** Raw block devices must be from claims, and may not be mounted as well. */
+/** Raw block devices must come from PersistentVolumeClaims, and cannot also be mounted. */
 function* validateDevices(container: AnyContainer, context: PodContext, path: string): Errors {
   const mounts = container.volumeMounts ?? [];
   const [names, paths] = [new Set<string>(), new Set<string>()];

@@ -49,7 +49,7 @@ function allContainers(spec: PodSpec) {
   return [...(spec.initContainers ?? []), ...(spec.containers ?? []), ...(spec.ephemeralContainers ?? [])];
 }
 
-/** With the host's network, a container's port is the host's port. This is only set in pods, not in templates. */
+/** With hostNetwork, `hostPort` defaults to `containerPort`. This applies to pods only, not to templates. */
 export function defaultHostPorts(spec: PodSpec): void {
   for (const container of [...(spec.initContainers ?? []), ...(spec.containers ?? [])]) {
     for (const port of container.ports ?? []) port.hostPort ||= port.containerPort;
@@ -124,6 +124,6 @@ function defaultProjection(source: VolumeProjection): void {
 
 function defaultDownwardRef({ fieldRef, resourceFieldRef }: EnvVarSource | DownwardAPIVolumeFile): void {
   if (fieldRef !== undefined) fieldRef.apiVersion ||= 'v1';
-  // Zero means one of the resource's own units.
+  // A divisor of zero is treated as one.
   if (resourceFieldRef !== undefined) resourceFieldRef.divisor ??= '0';
 }

@@ -146,7 +146,7 @@ export function* validateEnvFrom(sources: readonly EnvFromSource[] | undefined, 
     for (const [kind, ref] of Object.entries({ configMapRef, secretRef })) {
       if (ref === undefined) continue;
       if (!ref.name) yield required(`${at}.${kind}.name`);
-      // As for a prefix of generated names, a closing dash is accepted.
+      // A trailing dash is accepted, as in `generateName`.
       else
         yield* because(`${at}.${kind}.name`, ref.name, dns1123SubdomainErrors(ref.name.replace(/-$/, 'a')));
     }

@@ -2,15 +2,15 @@
 import { invalid } from '../../../field-errors.ts';
 import { type Errors, NONE } from '../checks.ts';
 
-/** Relative and without `..`. */
+/** The path must be relative and must not contain `..`. */
 export function* descendingPath(file: string, path: string): Errors {
   if (file.startsWith('/')) yield invalid(path, file, 'must be a relative path');
   yield* noBacksteps(file, path);
 }
 
-/** In volumes names that begin with two dots are taken for the files' versions. */
+/** Names that begin with `..` are reserved for the kubelet's atomic updates of volumes. */
 export function unreservedPath(file: string, path: string): Errors {
-  // Almost all paths are sound, and there are some in each pod.
+  // Fast path: every pod has some paths, and almost all of them are valid.
   return file.startsWith('/') || file.includes('..') ? reservedPath(file, path) : NONE;
 }
 

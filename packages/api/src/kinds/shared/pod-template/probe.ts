@@ -53,7 +53,7 @@ export function* validateLifecycle(
   if (stopSignal !== undefined) yield* validateStopSignal(stopSignal, system, `${path}.stopSignal`);
 }
 
-/** Which signals there are depends on the system, so a pod has to name it. */
+/** The valid signals depend on the operating system, so the pod must set `spec.os`. */
 function* validateStopSignal(signal: string, system: string | undefined, path: string): Errors {
   if (system === undefined) yield forbidden(path, 'may not be set for containers with empty `spec.os.name`');
   const known = system === 'windows' ? WINDOWS_SIGNALS : LINUX_SIGNALS;

@@ -85,7 +85,7 @@ function* validateAllContainers(
   { isPod, claims = [] }: PodSpecRules,
   volumes: Map<string, Volume>,
 ): Errors {
-  // A claim replaces a volume of the same name, as it does in the pods.
+  // A claim replaces a volume of the same name, as it will in the StatefulSet's pods.
   for (const name of claims) volumes.set(name, { name, persistentVolumeClaim: { claimName: name } });
   const context: PodContext = {
     volumes,
@@ -195,7 +195,7 @@ function usesFiles({ env }: AnyContainer): boolean {
   return env?.some(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined) === true;
 }
 
-/** Variables from files are written by init containers, into a volume that lives as long as the pod. */
+/** Environment files must be in an emptyDir volume, where init containers write them. */
 function* validateEnvFiles(spec: PodSpec, path: string): Errors {
   if (!someContainer(spec, usesFiles)) return;
   for (const [at, { env }] of containersOf(spec)) {

@@ -1,9 +1,9 @@
-/** Warnings about files of one volume that are in each other's way: one replaces another, or is where another needs a directory. */
+/** Warnings about conflicting paths in a volume: one file overwrites another, or is at a path that another needs as a directory. */
 import type { Volume, VolumeProjection } from '../../../generated/types.ts';
 
 interface PlacedFile {
   readonly path: string;
-  /** What the file comes from; empty if the whole volume has one source. */
+  /** The source of the file. It is empty if the whole volume has one source. */
   readonly source: string;
 }
 

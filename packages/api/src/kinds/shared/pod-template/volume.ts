@@ -27,7 +27,7 @@ import { validatePodCertificateSource, validateTrustBundleSource } from './proje
 const MODE_MAX = 0o777;
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
 
-/** In the order in which they are examined: of several sources in one volume the first one counts. */
+/** The order matters: if a volume has several sources, the first one is used. */
 const SOURCES: SourceRules<Volume> = {
   emptyDir: validateEmptyDir,
   hostPath: COMMON_SOURCES.hostPath,
@@ -71,23 +71,23 @@ export function* validateVolumes(
   path: string,
   podName?: string,
 ): Generator<FieldError, Map<string, Volume>> {
-  const sound = new Map<string, Volume>();
+  const valid = new Map<string, Volume>();
   const isCreated = (claim: string) =>
     podName !== undefined &&
     volumes.some(({ ephemeral, name }) => ephemeral !== undefined && claim === `${podName}-${name}`);
   for (const [volume, at] of withPaths(volumes, path)) {
     const errors = [
       ...validateSource(volume, at, podName),
-      ...validateName(volume.name, sound, `${at}.name`),
+      ...validateName(volume.name, valid, `${at}.name`),
     ];
-    if (errors.length === 0) sound.set(volume.name, volume);
+    if (errors.length === 0) valid.set(volume.name, volume);
     else yield* errors;
     const claim = volume.persistentVolumeClaim?.claimName;
     if (claim === undefined || !isCreated(claim)) continue;
     const why = 'must not reference a PVC that gets created for an ephemeral volume';
     yield invalid(`${at}.persistentVolumeClaim.claimName`, claim, why);
   }
-  return sound;
+  return valid;
 }
 
 function* validateName(name: string, taken: ReadonlyMap<string, Volume>, path: string): Errors {
@@ -151,7 +151,7 @@ function* validateImage({ reference, pullPolicy }: Source<'image'>, path: string
   yield* oneOf(`${path}.pullPolicy`, pullPolicy, PULL_POLICIES);
 }
 
-/** Fields of metadata that a claim cannot take from its template. */
+/** Metadata fields that a claim template cannot set. */
 const FIXED_META = [
   'name',
   'generateName',

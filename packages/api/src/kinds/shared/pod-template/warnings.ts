@@ -1,4 +1,4 @@
-/** Warnings about a pod or a template of pods: fields that are accepted and do nothing, or not what they seem to do. */
+/** Warnings about a pod or pod template: fields that are accepted but have no effect, or a surprising one. */
 import { validateEach, withPaths } from '../../../field-errors.ts';
 import type {
   Container,
@@ -42,7 +42,7 @@ const USE_APPARMOR_FIELD = 'deprecated since v1.30; use the "appArmorProfile" fi
 
 type PlacedContainer = readonly [container: Container, path: string];
 
-/** `path` is that of the template with a dot at its end, or empty for a pod. */
+/** `path` is the template's path with a trailing dot, or empty for a pod. */
 export function* podWarnings(template: PodTemplateSpec | undefined, path: string): Iterable<string> {
   const { spec, metadata } = template ?? {};
   if (spec === undefined) return;
@@ -151,7 +151,7 @@ function* repeated<T>(
   }
 }
 
-/** A variable may be defined again with its earlier value in it, as `$(PATH):/more`. */
+/** A variable may be redefined without a warning if it refers to its earlier value, as in `$(PATH):/more`. */
 function* environmentWarnings({ env }: Container, path: string): Iterable<string> {
   if (env === undefined || env.length < 2) return;
   const seen = new Set<string>();
@@ -191,7 +191,7 @@ function collision(a: ContainerPort, b: ContainerPort): string | undefined {
   const isSamePort = (a.hostPort ?? 0) === (b.hostPort ?? 0);
   if (isSamePort && (a.hostIP ?? '') === (b.hostIP ?? '')) return 'duplicate';
   if (!a.hostPort || !b.hostPort) return 'overlapping';
-  // One of them is on all addresses of the node, and so on that of the other too.
+  // A port without a hostIP binds to all of the node's addresses, so it overlaps with the other port.
   return isSamePort && !a.hostIP !== !b.hostIP ? 'dangerously ambiguous' : undefined;
 }
 

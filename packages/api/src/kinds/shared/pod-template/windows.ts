@@ -54,7 +54,7 @@ function asksForHost({ securityContext }: AnyContainer): boolean {
   return securityContext?.windowsOptions?.hostProcess !== undefined;
 }
 
-/** Containers that run as processes of the host: all of a pod's or none, and with the host's network. */
+/** Either all or none of a pod's containers must be HostProcess containers, and they require hostNetwork. */
 export function* validateHostProcesses(spec: PodSpec, path: string): Errors {
   const whole = spec.securityContext?.windowsOptions?.hostProcess;
   if (whole === undefined && !someContainer(spec, asksForHost)) return;

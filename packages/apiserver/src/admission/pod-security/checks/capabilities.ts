@@ -15,7 +15,7 @@ const DEFAULT_SET = new Set(
   ),
 );
 
-/** No capabilities may be added beyond the engine's default. */
+/** No capabilities may be added beyond the container runtime's defaults. */
 export const capabilitiesBaseline: Check = {
   id: 'capabilities_baseline',
   level: 'baseline',
@@ -26,7 +26,7 @@ export const capabilitiesBaseline: Check = {
   },
 };
 
-/** All capabilities must be dropped. Only the one to bind low ports may be added again. */
+/** All capabilities must be dropped, and only NET_BIND_SERVICE may be added back. */
 export const capabilitiesRestricted: Check = {
   id: 'capabilities_restricted',
   level: 'restricted',

@@ -42,10 +42,7 @@ export const hostPorts: Check = {
   },
 };
 
-/**
- * The kubelet sends probes and hooks only to the pod itself and not to other hosts, because pods could otherwise reach addresses that only
- * nodes can.
- */
+/** Probes and hooks may only target the pod itself. Otherwise a pod could make the kubelet reach addresses that only nodes can reach. */
 export const hostProbesAndHostLifecycle: Check = {
   id: 'hostProbesAndHostLifecycle',
   level: 'baseline',

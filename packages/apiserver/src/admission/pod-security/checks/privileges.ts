@@ -62,7 +62,7 @@ const unmasked = (pod: PodLike) => {
   return { reason: 'procMount', detail };
 };
 
-/** `/proc` must hide the parts that belong to the node. */
+/** `/proc` must keep the default masks, which hide the node's sensitive paths. */
 export const procMount: Check = {
   id: 'procMount',
   level: 'baseline',
