@@ -1,3 +1,4 @@
+export { faultText } from './core/faults/index.ts';
 export { type Finding, repeated, summaryOf } from './core/findings.ts';
 export { planTrials } from './core/plan.ts';
 export { parseReplay, type Replay, replayText, type Subject } from './core/replay-file.ts';
@@ -10,7 +11,7 @@ export {
   reportText,
   type TrialResult,
 } from './core/report.ts';
-export { durationText, faultText } from './core/words.ts';
+export { durationText } from './core/words.ts';
 export { createSandbox } from './sandbox.ts';
 export { search } from './search.ts';
 export { type Cluster, Session } from './session.ts';

@@ -12,14 +12,12 @@ import type { ClientConfig } from '@kubelab/client';
 import { listen, realClock } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, HOP_BY_HOP } from '@kubelab/component-base/http';
 import { createAuthority, issueCertificate, kubeconfigText } from '@kubelab/pki';
-import { type ApiRequest, parseRequest, splitFrames } from './core/wire.ts';
+import { type ApiRequest, type Delivery, parseRequest, splitFrames } from './core/wire.ts';
 
 export interface Answer {
   readonly code: number;
   readonly body: Buffer;
 }
-
-export type Delivery = 'deliver' | 'deliver-one' | 'expire';
 
 export interface Interceptor {
   /** Sees every request first, and may change its query. */

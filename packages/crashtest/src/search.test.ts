@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Symptom } from './core/checks.ts';
+import type { Fault } from './core/faults/index.ts';
 import { parseReplay, replayText } from './core/replay-file.ts';
 import { junitXml, reportText } from './core/report.ts';
-import type { Fault } from './core/run.ts';
 import { search } from './search.ts';
 import { baselineOf } from './testing/runs.ts';
 import type { Trial } from './trial.ts';

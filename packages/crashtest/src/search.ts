@@ -1,9 +1,9 @@
 /** Runs the trials, repeats those with symptoms, and merges the findings. */
 import { realClock } from '@kubelab/component-base';
 import type { Baseline } from './core/checks.ts';
+import type { Fault } from './core/faults/index.ts';
 import { type Finding, repeated, sameCause } from './core/findings.ts';
 import type { TrialResult } from './core/report.ts';
-import type { Fault } from './core/run.ts';
 import type { Session } from './session.ts';
 import type { Trial } from './trial.ts';
 

@@ -1,7 +1,7 @@
 /** Decides whether symptoms repeat, and which trials have one cause. */
 import type { Symptom } from './checks.ts';
-import { type Fault, keyOfMoment } from './run.ts';
-import { faultText } from './words.ts';
+import { type Fault, faultText } from './faults/index.ts';
+import { keyOfMoment } from './run.ts';
 
 export interface Finding {
   readonly fault: Fault;

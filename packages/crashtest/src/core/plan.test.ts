@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { baselineOf, type Story } from '../testing/runs.ts';
+import { FAULT_TYPES, faultText } from './faults/index.ts';
 import { planTrials } from './plan.ts';
-import { FAULT_TYPES, type Read } from './run.ts';
-import { faultText } from './words.ts';
+import type { Read } from './run.ts';
 
 const story: Story = (run) =>
   run

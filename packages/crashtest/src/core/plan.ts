@@ -1,8 +1,10 @@
 /** Derives the trials from the undisturbed runs, with the most promising first. */
 import type { Baseline } from './checks.ts';
+import type { Candidate, ExternalChange, OperatorWrite } from './faults/fault-type.ts';
+import { type Fault, FAULT_TYPES, faultType } from './faults/index.ts';
 import { relevantFields } from './fields.ts';
 import { isDerived, isStatusOnly, isWorkloadStep, type Outcome, type Step } from './outcome.ts';
-import { type Fault, keyOfMoment, type Read, type Run, signatureOf } from './run.ts';
+import { keyOfMoment, type Read, signatureOf, type Write } from './run.ts';
 
 export interface Plan {
   readonly faults: readonly Fault[];
@@ -10,124 +12,116 @@ export interface Plan {
   readonly notes: readonly string[];
 }
 
-interface Candidate {
-  readonly fault: Fault;
-  /** Lower ranks are tried first. */
-  readonly rank: number;
-}
+/** Amounts that are added to a trial's rank (see `RANK`), so that it runs later. */
+const PENALTY = {
+  /** The operator's updates are usually idempotent, unlike its creations and deletions. */
+  update: 1,
+  /** No other write follows, so an interruption leaves nothing half done. */
+  lastWrite: 2,
+  /** A missed creation is found by the next list, unlike a missed deletion or an overwritten update. */
+  externalCreation: 2,
+  /** A change that is not a step of the workload, such as the work of a built-in controller. */
+  sideEffect: 3,
+  /** The same, if it only updates the status of a derived object such as a Pod. */
+  derivedStatus: 5,
+  /** Added for each earlier trial that does the same to a similar object. */
+  similarTrial: 2,
+  /** Some undisturbed runs do not have the change, so the trial may never reach it. */
+  unstableChange: 6,
+};
 
-/** Added for each earlier trial that does the same to a similar object, and for changes that some runs do not have. */
-const SIMILAR_PENALTY = 2;
-const UNSTABLE_PENALTY = 6;
+/** Breaks ties between trials at the same change: a late event is less harmful than a missed one. */
+const TIE_ORDER = [
+  ...FAULT_TYPES.filter((type) => type !== 'lag' && type !== 'old-view'),
+  'lag',
+  'old-view',
+] as const;
 
 export function planTrials(baseline: Baseline): Plan {
-  const { outcomes, ignores, generalize } = baseline;
+  const { outcomes, ignores } = baseline;
   const reads = new Set(outcomes.flatMap(({ run }) => [...run.reads]));
-  const hasRead = (how: string) => [...reads].some((read) => read.startsWith(`${how} `));
-  const mayBeDown = !outcomes.some(({ run }) => hasBlockingWebhook(run));
-  const mayBeStale = hasRead('cached-list');
-  const found = outcomes.flatMap((outcome) =>
+  const candidates = outcomes.flatMap((outcome) =>
     outcome.steps.flatMap((step, index) => {
       if (step.moment.action === 'update' && relevantFields(step.change, ignores).length === 0) return [];
-      return step.write === undefined
-        ? aroundChange(outcome, step, index, reads)
-        : aroundWrite(outcome, step, index, reads);
+      const place = { outcome, step, index, reads };
+      const write = step.write && operatorWrite(place, step.write);
+      const change = write ? undefined : externalChange(place);
+      return TIE_ORDER.map(faultType).flatMap(
+        (type) => (write ? type.atWrite?.(write) : change && type.atChange?.(change)) ?? [],
+      );
     }),
   );
-  const possible = found.filter(
-    ({ fault: { type } }) => (type !== 'downtime' || mayBeDown) && (type !== 'old-view' || mayBeStale),
-  );
+  const hasRead = (how: string) => [...reads].some((read) => read.startsWith(`${how} `));
+  const notes = new Map<Fault['type'], string>();
+  for (const type of FAULT_TYPES) {
+    const trialCount = candidates.filter(({ fault }) => fault.type === type).length;
+    const note = faultType(type).whyImpossible?.({ outcomes, trialCount, hasRead });
+    if (note !== undefined) notes.set(type, note);
+  }
+  const possible = candidates.filter(({ fault }) => !notes.has(fault.type));
+  return { faults: inOrderOfRank(possible, baseline), notes: [...notes.values()] };
+}
+
+/** Each undisturbed run proposes its own candidates, so equal ones are merged first. */
+function inOrderOfRank(candidates: readonly Candidate<Fault>[], { outcomes, generalize }: Baseline): Fault[] {
+  const groups = Map.groupBy(candidates, ({ fault }) => `${fault.type} ${keyOfMoment(fault.at)}`);
   const similar = new Map<string, number>();
-  const ranked = [
-    ...Map.groupBy(possible, ({ fault }) => `${fault.type} ${keyOfMoment(fault.at)}`).values(),
-  ].flatMap((same) =>
+  const ranked = [...groups.values()].flatMap((same) =>
     same.slice(0, 1).map(({ fault, rank }) => {
       const shape = `${fault.type} ${generalize(signatureOf(fault.at))}`;
       const earlier = similar.get(shape) ?? 0;
       similar.set(shape, earlier + 1);
-      const penalty = earlier * SIMILAR_PENALTY + (same.length < outcomes.length ? UNSTABLE_PENALTY : 0);
-      return { fault, rank: rank + penalty };
+      const unstable = same.length < outcomes.length ? PENALTY.unstableChange : 0;
+      return { fault, rank: rank + earlier * PENALTY.similarTrial + unstable };
     }),
   );
-  const notes = [
-    !possible.some(({ fault }) => fault.type === 'conflict') &&
-      'conflict: no write of the operator has a resourceVersion as its precondition',
-    !hasRead('watch') && 'lag and relist: the operator has no HTTP watches',
-    !mayBeDown && 'downtime: a webhook would reject the workload while the operator is down',
-    !mayBeStale &&
-      'old-view: the operator never lists with resourceVersion=0, so Kubernetes would not serve it a stale list',
-  ];
-  return {
-    faults: ranked.toSorted((a, b) => a.rank - b.rank).map(({ fault }) => fault),
-    notes: notes.filter((note) => note !== false),
-  };
+  return ranked.toSorted((a, b) => a.rank - b.rank).map(({ fault }) => fault);
 }
 
-/** Webhooks fail closed unless they say otherwise. */
-export function hasBlockingWebhook({ final }: Pick<Run, 'final'>): boolean {
-  return final.some((object) => {
-    const { webhooks = [], spec } = object as {
-      webhooks?: { failurePolicy?: string }[];
-      spec?: { conversion?: { strategy?: string } };
-    };
-    if (object.kind === 'CustomResourceDefinition') return spec?.conversion?.strategy === 'Webhook';
-    return (
-      object.kind?.endsWith('WebhookConfiguration') === true &&
-      webhooks.some(({ failurePolicy }) => failurePolicy !== 'Ignore')
-    );
-  });
+/** A step in an undisturbed run. `reads` are the operator's reads in all such runs. */
+interface Place {
+  readonly outcome: Outcome;
+  readonly step: Step;
+  readonly index: number;
+  readonly reads: ReadonlySet<Read>;
 }
 
-function aroundWrite(outcome: Outcome, step: Step, index: number, reads: ReadonlySet<Read>): Candidate[] {
-  const { moment: at, write } = step;
+function operatorWrite({ outcome, step, index, reads }: Place, write: Write): OperatorWrite {
+  const at = step.moment;
   const own = outcome.stepsOf(at.object);
   const next = outcome.steps
     .slice(index + 1)
     .find((later) => later.write !== undefined || isWorkloadStep(later));
-  // Bugs hide between two writes that belong together, and around creations and deletions.
-  const base = (at.action === 'update' ? 1 : 0) + (next?.write === undefined ? 2 : 0);
-  const isDuplicable = at.action === 'create' && at.object.includes('*');
-  const candidates: Candidate[] = [
-    { fault: { type: 'crash', at }, rank: base },
-    { fault: { type: 'lost-response', at }, rank: isDuplicable ? 1 : base + 3 },
-  ];
-  if (write?.isGuarded === true) {
-    const earlierWrites = own.slice(0, own.indexOf(step)).filter((each) => each.write !== undefined).length;
-    const { subresource } = write;
-    candidates.push({ fault: { type: 'conflict', at, subresource, earlierWrites }, rank: 3 });
-  }
-  if (reads.has(`watch ${at.resource}`))
-    candidates.push({ fault: { type: 'lag', at }, rank: isDuplicable ? 0 : at.action === 'create' ? 2 : 3 });
-  if (at.action === 'delete' || at.action === 'finalize') {
-    const until = own.slice(own.indexOf(step)).find(({ moment }) => moment.action === 'create')?.moment;
-    candidates.push({ fault: { type: 'old-view', at, until }, rank: until === undefined ? 5 : 1 });
-  }
-  return candidates;
+  return {
+    at,
+    write,
+    earlierWrites: own.slice(0, own.indexOf(step)).filter((each) => each.write !== undefined).length,
+    recreation: own.slice(own.indexOf(step)).find(({ moment }) => moment.action === 'create')?.moment,
+    isDuplicable: at.action === 'create' && at.object.includes('*'),
+    isWatched: reads.has(`watch ${at.resource}`),
+    penalty:
+      (at.action === 'update' ? PENALTY.update : 0) + (next?.write === undefined ? PENALTY.lastWrite : 0),
+  };
 }
 
-function aroundChange(outcome: Outcome, step: Step, index: number, reads: ReadonlySet<Read>): Candidate[] {
+/** Returns undefined if the change does not matter to the operator. */
+function externalChange({ outcome, step, index, reads }: Place): ExternalChange | undefined {
   const { moment: at, change } = step;
   const isWatched = reads.has(`watch ${at.resource}`);
   const isRead = isWatched || reads.has(`list ${at.resource}`) || reads.has(`cached-list ${at.resource}`);
-  if (!isRead || change.atMs < outcome.run.workloadMs[0]) return [];
+  if (!isRead || change.atMs < outcome.run.workloadMs[0]) return undefined;
   const own = outcome.stepsOf(at.object);
   const isStep = isWorkloadStep(step);
   // A change by a built-in controller only matters if the operator reacts to it.
-  if (!isStep && outcome.steps[index + 1]?.write === undefined) return [];
+  if (!isStep && outcome.steps[index + 1]?.write === undefined) return undefined;
   const until = own
     .slice(own.indexOf(step) + 1)
     .find(
       ({ write, moment }) =>
         write === undefined && moment.action !== 'finalize' && (!isStep || !isStatusOnly(moment)),
     )?.moment;
-  const base =
-    (isStep ? 0 : isDerived(change.object) && isStatusOnly(at) ? 5 : 3) + (at.action === 'create' ? 2 : 0);
-  const candidates: Candidate[] = [{ fault: { type: 'downtime', at, until }, rank: base + 1 }];
-  if (isWatched)
-    candidates.push(
-      { fault: { type: 'relist', at, until }, rank: base + 2 },
-      { fault: { type: 'lag', at }, rank: base + 4 },
-    );
-  if (isStep && at.action !== 'create') candidates.push({ fault: { type: 'old-view', at }, rank: 3 });
-  return candidates;
+  const sideEffect =
+    isDerived(change.object) && isStatusOnly(at) ? PENALTY.derivedStatus : PENALTY.sideEffect;
+  const penalty = (isStep ? 0 : sideEffect) + (at.action === 'create' ? PENALTY.externalCreation : 0);
+  return { at, until, isWorkloadStep: isStep, isWatched, penalty };
 }

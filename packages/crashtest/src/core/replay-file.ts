@@ -1,6 +1,7 @@
 /** The file that `--replay` runs. */
 import { attempt } from '@kubelab/component-base';
-import { type Fault, FAULT_TYPES, type Moment } from './run.ts';
+import { type Fault, FAULT_TYPES, faultType } from './faults/index.ts';
+import type { Moment } from './run.ts';
 
 export const REPLAY_FORMAT = 1;
 
@@ -58,9 +59,7 @@ export function parseReplay(text: string): Replay {
 function isFault(fault: Fault | undefined): fault is Fault {
   if (!FAULT_TYPES.some((type) => type === fault?.type) || fault === undefined || !isMoment(fault.at))
     return false;
-  if (fault.type === 'conflict')
-    return typeof fault.subresource === 'string' && Number.isInteger(fault.earlierWrites);
-  return !('until' in fault) || isMoment(fault.until);
+  return faultType(fault.type).isValid?.(fault) ?? (!('until' in fault) || isMoment(fault.until));
 }
 
 function isMoment(moment: Moment | undefined): boolean {

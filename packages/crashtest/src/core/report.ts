@@ -1,8 +1,8 @@
 /** The result of a crash test as text, JSON and JUnit XML. */
 import { plainText } from '@kubelab/inspect/plain-text';
+import { type Fault, FAULT_TYPES, faultText } from './faults/index.ts';
 import { type Finding, summaryOf } from './findings.ts';
-import { type Fault, FAULT_TYPES } from './run.ts';
-import { counted, durationText, faultText } from './words.ts';
+import { counted, durationText } from './words.ts';
 
 const WITHOUT_VERDICT = {
   'not-reached': 'the change at which to inject the fault did not occur',

@@ -1,4 +1,4 @@
-/** What is recorded about one run of the workload, and the faults that a run can have. */
+/** What is recorded about one run of the workload. */
 import type { KubeObject } from '@kubelab/api';
 import { differences } from '@kubelab/inspect/differences';
 
@@ -39,7 +39,7 @@ export interface Run {
 /** `delete` starts a deletion. If finalizers or a grace period delay it, `finalize` completes it. */
 export type Action = 'create' | 'update' | 'delete' | 'finalize';
 
-/** Identifies a change across runs. The order of changes varies between runs, so it is counted among its own kind only. */
+/** Identifies a change across runs. The order of changes varies between runs, so it is only counted among equal changes. */
 export interface Moment {
   readonly action: Action;
   readonly resource: string;
@@ -51,29 +51,11 @@ export interface Moment {
   readonly nth: number;
 }
 
-export type Fault =
-  | { readonly type: 'crash' | 'lost-response' | 'lag'; readonly at: Moment }
-  /** `earlierWrites` counts the operator's writes to the same object, because the changed fields are not known before the write. */
-  | {
-      readonly type: 'conflict';
-      readonly at: Moment;
-      readonly subresource: string;
-      readonly earlierWrites: number;
-    }
-  /** `until` is the change that overwrites the missed one. */
-  | { readonly type: 'downtime' | 'relist'; readonly at: Moment; readonly until?: Moment | undefined }
-  /** The operator restarts at `until`, or else after the workload, and sees the cluster as it was before `at`. */
-  | { readonly type: 'old-view'; readonly at: Moment; readonly until?: Moment | undefined };
-
-export const FAULT_TYPES = [
-  'crash',
-  'lost-response',
-  'conflict',
-  'lag',
-  'downtime',
-  'relist',
-  'old-view',
-] as const satisfies readonly Fault['type'][];
+/** A change, and optionally a later change that overwrites it. */
+export interface Span {
+  readonly at: Moment;
+  readonly until?: Moment | undefined;
+}
 
 /** The number of the operator's writes, apart from those of its startup. */
 export function writeCount({ writes, workloadMs: [startMs] }: Pick<Run, 'writes' | 'workloadMs'>): number {
@@ -115,4 +97,19 @@ export function signatureOf({ action, object, fields }: Omit<Moment, 'nth'>): st
 
 export function keyOfMoment(moment: Moment): string {
   return `${signatureOf(moment)} ${moment.nth}`;
+}
+
+/** Whether a webhook rejects requests while its server is down, which is the default. */
+export function hasBlockingWebhook(objects: readonly KubeObject[]): boolean {
+  return objects.some((object) => {
+    const { webhooks = [], spec } = object as {
+      webhooks?: { failurePolicy?: string }[];
+      spec?: { conversion?: { strategy?: string } };
+    };
+    if (object.kind === 'CustomResourceDefinition') return spec?.conversion?.strategy === 'Webhook';
+    return (
+      object.kind?.endsWith('WebhookConfiguration') === true &&
+      webhooks.some(({ failurePolicy }) => failurePolicy !== 'Ignore')
+    );
+  });
 }

@@ -18,6 +18,9 @@ export interface ApiRequest {
   url(): string;
 }
 
+/** What to do with the pending events of a watch: send all, send only the first, or end the watch with 410 Gone. */
+export type Delivery = 'deliver' | 'deliver-one' | 'expire';
+
 export function parseRequest(method: string, url: string, userAgent = ''): ApiRequest {
   const [path = '', search = ''] = url.split(/\?(.*)/s);
   const query = new URLSearchParams(search);

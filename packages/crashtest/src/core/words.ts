@@ -1,5 +1,5 @@
-/** Describes faults in plain sentences. */
-import type { Fault, Moment } from './run.ts';
+/** Phrases for the report. */
+import type { Moment, Span } from './run.ts';
 
 const FIELDS_MAX = 2;
 
@@ -16,39 +16,22 @@ export function durationText(ms: number): string {
   return seconds < 100 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
 }
 
-export function faultText(fault: Fault): string {
-  const { at } = fault;
-  const [kind] = at.object.split(' ');
-  switch (fault.type) {
-    case 'crash':
-      return `Killed after ${doing(at)}.`;
-    case 'lost-response':
-      return `Got no response after ${doing(at)}, although the write succeeded.`;
-    case 'conflict':
-      return `Got a conflict when ${doing(at)}.`;
-    case 'lag':
-      return `The ${kind} watch lagged behind, starting with ${noun(at)}.`;
-    case 'downtime':
-      return `Was down during ${span(at, fault.until)}.`;
-    case 'relist':
-      return `The ${kind} watch missed ${span(at, fault.until)}, and expired with 410 Gone.`;
-    case 'old-view': {
-      const when = fault.until === undefined ? 'the workload' : noun(fault.until);
-      return `Restarted after ${when}, with a stale cache from before ${noun(at)}.`;
-    }
-  }
+export function kindOf({ object }: Moment): string {
+  return object.split(' ')[0] ?? '';
 }
 
-function span(at: Moment, until: Moment | undefined): string {
-  return until === undefined ? noun(at) : `${noun(at)} and ${noun(until)}`;
+export function spanText({ at, until }: Span): string {
+  return until === undefined ? changeText(at) : `${changeText(at)} and ${changeText(until)}`;
 }
 
-function doing(moment: Moment): string {
+/** "creating Secret db-tls" */
+export function actionText(moment: Moment): string {
   const verbs = { create: 'creating', update: 'updating', delete: 'deleting', finalize: 'finalizing' };
   return `${verbs[moment.action]} ${target(moment)}`;
 }
 
-function noun(moment: Moment): string {
+/** "the creation of Secret db-tls" */
+export function changeText(moment: Moment): string {
   const nouns = { create: 'creation', update: 'update', delete: 'deletion', finalize: 'removal' };
   return `the ${nouns[moment.action]} of ${target(moment)}`;
 }

@@ -1,0 +1,57 @@
+/**
+ * FAULT-2: causes a real conflict. The object is changed just before the operator's write, so the server rejects the write and sends a
+ * watch event, which operators may rely on.
+ */
+import type { KubeObject } from '@kubelab/api';
+import { differences } from '@kubelab/inspect/differences';
+import type { Moment } from '../run.ts';
+import { decodeBody } from '../wire.ts';
+import { actionText } from '../words.ts';
+import { type FaultType, type GuardedWrite, type Injection, RANK } from './fault-type.ts';
+
+export interface Conflict {
+  readonly type: 'conflict';
+  readonly at: Moment;
+  readonly subresource: string;
+  /** The operator's earlier writes to the same object. They identify the write, because its changed fields are not known in advance. */
+  readonly earlierWrites: number;
+}
+
+export const conflict: FaultType<Conflict> = {
+  atWrite: ({ at, write: { isGuarded, subresource }, earlierWrites }) =>
+    isGuarded
+      ? { fault: { type: 'conflict', at, subresource, earlierWrites }, rank: RANK.medium }
+      : undefined,
+  whyImpossible: ({ trialCount }) =>
+    trialCount === 0
+      ? 'conflict: no write of the operator has a resourceVersion as its precondition'
+      : undefined,
+  inject: (fault, injection) => ({ beforeGuardedWrite: (write) => causeConflict(fault, injection, write) }),
+  describe: ({ at }) => `Got a conflict when ${actionText(at)}.`,
+  isValid: ({ subresource, earlierWrites }) =>
+    typeof subresource === 'string' && Number.isInteger(earlierWrites),
+};
+
+async function causeConflict(fault: Conflict, injection: Injection, write: GuardedWrite): Promise<void> {
+  const { request, type, body, precondition } = write;
+  if (fault.subresource !== request.subresource) return;
+  const isTarget = (object: KubeObject) => injection.idOf(object) === fault.at.object;
+  const object = await injection.currentObject(request);
+  if (object?.metadata.resourceVersion !== precondition || !isTarget(object)) return;
+  const earlier = injection.writes.filter(({ change }) => isTarget(change.object));
+  const changesNothing = request.method === 'PUT' && differences(object, decodeBody(body)).length === 0;
+  if (earlier.length < fault.earlierWrites || changesNothing || injection.phase !== 'armed') return;
+  // Only `managedFields` changes, so there is nothing that an operator could copy to other objects.
+  const entry = {
+    manager: 'kubelab-crashtest',
+    operation: 'Update',
+    apiVersion: type.apiVersion,
+    fieldsType: 'FieldsV1',
+    fieldsV1: { 'f:metadata': { 'f:annotations': { 'f:kubelab.dev/crashtest': {} } } },
+  };
+  const managedFields = [...(object.metadata.managedFields ?? []), entry];
+  const changed = await injection
+    .patch(type, object, { metadata: { resourceVersion: precondition, managedFields } })
+    .catch(() => object);
+  if (changed.metadata.resourceVersion !== precondition) injection.begin('over');
+}

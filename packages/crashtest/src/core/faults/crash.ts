@@ -1,0 +1,15 @@
+/** Kills the operator right after one of its writes, before it gets the response. */
+import type { Moment } from '../run.ts';
+import { actionText } from '../words.ts';
+import { type FaultType, RANK } from './fault-type.ts';
+
+export const crash: FaultType<{ readonly type: 'crash'; readonly at: Moment }> = {
+  atWrite: ({ at, penalty }) => ({ fault: { type: 'crash', at }, rank: RANK.best + penalty }),
+  inject: (_, injection) => ({
+    onCommitted() {
+      injection.begin('over');
+      injection.killOperator();
+    },
+  }),
+  describe: ({ at }) => `Killed after ${actionText(at)}.`,
+};

@@ -1,0 +1,120 @@
+/** What a fault type has to define, and what the planner and the injector provide to it. */
+import type { KubeObject, ResourceType } from '@kubelab/api';
+import type { Outcome } from '../outcome.ts';
+import type { Moment, Write } from '../run.ts';
+import type { ApiRequest, Delivery } from '../wire.ts';
+
+export interface FaultType<F> {
+  /** Plans a trial at one of the operator's writes. */
+  atWrite?(write: OperatorWrite): Candidate<F> | undefined;
+  /** Plans a trial at a change that someone else made and that the operator reads. */
+  atChange?(change: ExternalChange): Candidate<F> | undefined;
+  /** A note for the report if this type cannot be injected into the operator. Its trials are then dropped. */
+  whyImpossible?(operator: OperatorFacts): string | undefined;
+  inject(fault: F, injection: Injection): FaultHooks;
+  /** A sentence for the report, with the operator as the implied subject. */
+  describe(fault: F): string;
+  /** Checks the type's own fields in a replay file. */
+  isValid?(fault: F): boolean;
+}
+
+export interface Candidate<F> {
+  readonly fault: F;
+  /** Lower ranks are tried first. See `RANK`. */
+  readonly rank: number;
+}
+
+/**
+ * How likely a trial is to find a bug. These are estimates, and only decide which trials run before the time budget ends. A trial's rank
+ * is one of these values plus the penalties in `plan.ts`.
+ */
+export const RANK = { best: 0, high: 1, good: 2, medium: 3, low: 4, lowest: 5 } as const;
+
+export interface OperatorWrite {
+  readonly at: Moment;
+  readonly write: Write;
+  /** How often the operator wrote to the same object before. */
+  readonly earlierWrites: number;
+  /** The next creation of an object with the same id. */
+  readonly recreation: Moment | undefined;
+  /** Whether the write creates an object with a generated name, so that a retry would create a second one. */
+  readonly isDuplicable: boolean;
+  readonly isWatched: boolean;
+  /** 0 if an interruption at this write is most likely to expose a bug, and higher otherwise. */
+  readonly penalty: number;
+}
+
+export interface ExternalChange {
+  readonly at: Moment;
+  /** The later change that overwrites this one. */
+  readonly until: Moment | undefined;
+  readonly isWorkloadStep: boolean;
+  readonly isWatched: boolean;
+  /** 0 if missing this change is most likely to expose a bug, and higher otherwise. */
+  readonly penalty: number;
+}
+
+export interface OperatorFacts {
+  readonly outcomes: readonly Outcome[];
+  /** The number of trials that were planned for this fault type. */
+  readonly trialCount: number;
+  readonly hasRead: (how: 'watch' | 'cached-list') => boolean;
+}
+
+/** `armed`: waiting for the fault's moment. `active`: watches are held back or the operator is down, until the trial releases the fault. */
+export type Phase = 'armed' | 'active' | 'over';
+
+/** The state of a running trial, and the actions that a fault can take. */
+export interface Injection {
+  readonly phase: Phase;
+  /** The revision of the change at `fault.at`, once it has occurred. */
+  readonly revision: number | undefined;
+  /** Resolves when an active fault is released. */
+  readonly released: Promise<void>;
+  readonly writes: readonly Write[];
+  /** The resources to which the operator has sent a write. */
+  readonly writtenResources: ReadonlySet<string>;
+  /** Whether a write has failed since the fault began. The trial then waits longer, because operators retry after a delay. */
+  hasSeenError: boolean;
+  begin(phase: Exclude<Phase, 'armed'>): void;
+  killOperator(): void;
+  /** Whether a watch starts from a revision before the fault's change. */
+  isBehind(watch: ApiRequest): boolean;
+  /** Waits until it is known whether the pending events of a watch begin the fault, and returns the phase. */
+  phaseFor(watch: ApiRequest, isStart: boolean): Promise<Phase>;
+  /** Waits before an event is delivered. The trial counts this as activity. */
+  delayEvent(ms: number): Promise<void>;
+  idOf(object: KubeObject): string;
+  /** The current state of the object that a request addresses. */
+  currentObject(request: ApiRequest): Promise<KubeObject | undefined>;
+  /** Sends a merge patch to the API server directly. */
+  patch(type: ResourceType, object: KubeObject, patch: object): Promise<KubeObject>;
+}
+
+/** A write with a `resourceVersion` as its precondition. */
+export interface GuardedWrite {
+  readonly request: ApiRequest;
+  readonly type: ResourceType;
+  readonly body: Buffer;
+  readonly precondition: string;
+}
+
+/** The points at which a fault acts. */
+export interface FaultHooks {
+  /** Called when the change at `fault.at` is observed. */
+  onMoment?(): void;
+  /** Called when the operator's write at `fault.at` has been committed. If this hook exists, the operator gets no response. */
+  onCommitted?(): void;
+  /** Called while the fault is armed, before the write is forwarded. */
+  beforeGuardedWrite?(write: GuardedWrite): Promise<void>;
+  /** Called for a list that permits a stale answer. May change its query. */
+  onCachedList?(request: ApiRequest): void;
+  /** Called when a watch starts and before each batch of its events. */
+  onEvents?(watch: ApiRequest, isStart: boolean): Promise<Delivery>;
+  /** Called while the fault is armed, when the cluster is quiet after `fault.until` or after the workload. */
+  onQuiet?(): void;
+  /** The operator is not restarted while the fault is active. */
+  readonly keepsOperatorDown?: boolean;
+  /** The operator sees deleted objects while the fault is active, so it may briefly recreate their dependents. */
+  readonly showsDeletedObjects?: boolean;
+}

@@ -1,0 +1,34 @@
+/** Holds back the watch events of one resource, so that the operator works with a stale cache. */
+import type { Moment } from '../run.ts';
+import { changeText, kindOf } from '../words.ts';
+import { type FaultType, RANK } from './fault-type.ts';
+
+const SLOW_EVENT_MS = 100;
+
+export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
+  atWrite({ at, isWatched, isDuplicable }) {
+    // An operator that does not see its own creation tends to repeat it.
+    const rank = isDuplicable ? RANK.best : at.action === 'create' ? RANK.good : RANK.medium;
+    return isWatched ? { fault: { type: 'lag', at }, rank } : undefined;
+  },
+  atChange: ({ at, isWatched, penalty }) =>
+    isWatched ? { fault: { type: 'lag', at }, rank: RANK.low + penalty } : undefined,
+  whyImpossible: ({ hasRead }) =>
+    hasRead('watch') ? undefined : 'lag and relist: the operator has no HTTP watches',
+  inject: ({ at }, injection) => ({
+    onMoment: () => injection.begin('active'),
+    async onEvents(watch, isStart) {
+      if (watch.resource === at.resource) {
+        if ((await injection.phaseFor(watch, isStart)) === 'active') await injection.released;
+        return 'deliver';
+      }
+      if (isStart || injection.phase !== 'active' || !injection.writtenResources.has(watch.resource))
+        return 'deliver';
+      // Operators often guard against one stale cache with another, such as a child's name in its owner's status. So the other resources
+      // that the operator writes are slowed down, and it sees each of their intermediate states.
+      await injection.delayEvent(SLOW_EVENT_MS);
+      return 'deliver-one';
+    },
+  }),
+  describe: ({ at }) => `The ${kindOf(at)} watch lagged behind, starting with ${changeText(at)}.`,
+};

@@ -1,0 +1,43 @@
+/** Restarts the operator at `until`, or else after the workload, and shows it the cluster as it was before `at`. */
+import type { Span } from '../run.ts';
+import { changeText } from '../words.ts';
+import { type FaultType, RANK } from './fault-type.ts';
+
+export const oldView: FaultType<{ readonly type: 'old-view' } & Span> = {
+  atWrite({ at, recreation: until }) {
+    if (at.action !== 'delete' && at.action !== 'finalize') return undefined;
+    // A repeated deletion does the most damage if the object has been recreated in the meantime.
+    return { fault: { type: 'old-view', at, until }, rank: until === undefined ? RANK.lowest : RANK.high };
+  },
+  atChange: ({ at, isWorkloadStep }) =>
+    isWorkloadStep && at.action !== 'create'
+      ? { fault: { type: 'old-view', at }, rank: RANK.medium }
+      : undefined,
+  whyImpossible: ({ hasRead }) =>
+    hasRead('cached-list')
+      ? undefined
+      : 'old-view: the operator never lists with resourceVersion=0, so Kubernetes would not serve it a stale list',
+  inject: (_, injection) => ({
+    showsDeletedObjects: true,
+    onQuiet() {
+      if (injection.revision === undefined) return;
+      injection.begin('active');
+      injection.killOperator();
+    },
+    // FAULT-1: only a list that permits a stale answer gets one. Like a watch cache, the answer ignores the limit.
+    onCachedList({ query }) {
+      if (injection.phase !== 'active') return;
+      query.set('resourceVersion', String((injection.revision ?? 0) - 1));
+      query.set('resourceVersionMatch', 'Exact');
+      query.delete('limit');
+    },
+    async onEvents(watch) {
+      if (injection.phase === 'active' && injection.isBehind(watch)) await injection.released;
+      return 'deliver';
+    },
+  }),
+  describe({ at, until }) {
+    const when = until === undefined ? 'the workload' : changeText(until);
+    return `Restarted after ${when}, with a stale cache from before ${changeText(at)}.`;
+  },
+};

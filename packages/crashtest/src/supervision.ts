@@ -1,0 +1,209 @@
+/** Runs the operator and the workload during a trial, and notices when the cluster is quiet. */
+import { writeFile } from 'node:fs/promises';
+import type { ClientConfig } from '@kubelab/client';
+import { realClock } from '@kubelab/component-base';
+import type { Baseline, Symptom } from './core/checks.ts';
+import type { Fault } from './core/faults/index.ts';
+import type { Ignores } from './core/fields.ts';
+import { Names, NO_NAMING } from './core/names.ts';
+import { isActivity, type Pace } from './core/pace.ts';
+import type { Subject } from './core/replay-file.ts';
+import { type Change, hasBlockingWebhook } from './core/run.ts';
+import { Injector } from './injector.ts';
+import type { Observer } from './observer.ts';
+import { Operator, type Startup } from './operator.ts';
+import { Program } from './program.ts';
+import { type Proxy, startProxy } from './proxy.ts';
+import type { Sandbox } from './sandbox.ts';
+
+export interface SupervisionOptions {
+  readonly subject: Subject;
+  readonly upstream: ClientConfig;
+  readonly observer: Observer;
+  readonly sandbox: Sandbox;
+  readonly ignores: Ignores;
+  readonly pace: Pace;
+  readonly startup: Startup | undefined;
+  /** Both are absent in an undisturbed run. */
+  readonly baseline?: Baseline;
+  readonly fault?: Fault;
+  readonly signal: AbortSignal;
+}
+
+const POLL_MS = 20;
+const EXITS_MAX = 3;
+/** An active fault is released this long after the cluster's last change, plus the operator's and the workload's usual pauses. */
+const HOLD_MS = 400;
+const HOLD_MS_MAX = 15_000;
+const now = () => realClock.monotonic();
+
+export class Supervision implements AsyncDisposable {
+  readonly operator: Operator;
+  readonly injector: Injector;
+  /** At most one of each type. */
+  readonly failures: Symptom[] = [];
+  workload: Program | undefined;
+  /** When the workload started and ended. */
+  readonly workloadMs: [number, number] = [Infinity, Infinity];
+  /** The last change that counted as activity, and the longest silence before such a change. */
+  lastChange: Change | undefined;
+  longestSilenceMs = 0;
+
+  readonly #options: SupervisionOptions;
+  readonly #stack = new AsyncDisposableStack();
+  #proxy: Proxy | undefined;
+  #isWorkloadPaused = false;
+  #exitCount = 0;
+  #activeMs = now();
+  /** When the active fault took effect, when it was released, and when the operator was ready after the fault. */
+  readonly #faultMs = { held: Infinity, released: Infinity, recovered: Infinity };
+
+  constructor(options: SupervisionOptions) {
+    const { subject, observer, baseline, fault } = options;
+    this.#options = options;
+    this.operator = new Operator(subject.operator, options.startup);
+    this.injector = new Injector(fault, observer, new Names(baseline?.naming ?? NO_NAMING), () =>
+      this.#kill(),
+    );
+    this.injector.onRead = (type) => this.operator.onRequest(type);
+    observer.onChange = (change) => this.#onChange(change);
+  }
+
+  /** The operator itself starts in the first `waitUntil`. */
+  async startProxy(): Promise<void> {
+    const { upstream, sandbox } = this.#options;
+    this.#proxy = this.#stack.use(await startProxy(upstream, this.injector));
+    this.#stack.defer(() => this.injector.release());
+    this.#stack.use(this.operator);
+    await writeFile(sandbox.operator.KUBECONFIG, this.#proxy.kubeconfig, { mode: 0o600 });
+  }
+
+  startWorkload(): Program {
+    const { subject, sandbox } = this.#options;
+    this.workload = this.#stack.use(Program.shell(subject.workload, sandbox.direct));
+    this.workloadMs[0] = this.#activeMs = now();
+    return this.workload;
+  }
+
+  /** Supervises the programs until the condition holds or the operator has exited too often. Returns false on a timeout. */
+  async waitUntil(isDone: () => boolean, limitMs: number): Promise<boolean> {
+    for (
+      const untilMs = now() + limitMs;
+      now() < untilMs;
+      await realClock.sleep(POLL_MS, this.#options.signal)
+    ) {
+      await this.#superviseOperator();
+      this.#superviseWorkload();
+      this.#superviseFault();
+      if (this.hasGivenUp || isDone()) return true;
+    }
+    return false;
+  }
+
+  /** Records a failure, with the most telling line of the program's output. */
+  fail(type: Symptom['type'], message: string, program?: Program): void {
+    if (this.failures.some((known) => known.type === type)) return;
+    const lines = program?.lastLines(40).split('\n') ?? [];
+    const errorLine = lines.find((each) => /^(panic|fatal error|\w*Error):/.test(each));
+    const line = (errorLine ?? lines.at(-1) ?? '').trim();
+    this.failures.push({
+      type,
+      message: line === '' ? message : `${message} Its output: ${line.slice(0, 200)}`,
+    });
+  }
+
+  get hasGivenUp(): boolean {
+    return this.#exitCount >= (this.#options.fault === undefined ? 1 : EXITS_MAX);
+  }
+
+  get silenceMs(): number {
+    return now() - Math.max(this.#activeMs, this.operator.newsMs, this.injector.slowEventMs);
+  }
+
+  /** Whether the operator is running without an active fault, and nothing has changed for this long. */
+  isQuietFor(ms: number): boolean {
+    return this.injector.phase !== 'active' && this.operator.isReady && this.silenceMs >= ms;
+  }
+
+  /** Whether the workload failed before the operator had a chance to recover. */
+  get isInconclusive(): boolean {
+    const [, endMs] = this.workloadMs;
+    const endedDuringFault = this.injector.startMs < endMs && endMs < this.#faultMs.recovered;
+    return this.workload?.end?.isSuccess === false && endedDuringFault && this.#exitCount === 0;
+  }
+
+  /** When the operator saw deleted objects. After the release, it needs a moment to process the events that it has missed. */
+  get staleMs(): [number, number] | undefined {
+    const { hooks, startMs } = this.injector;
+    return hooks.showsDeletedObjects ? [startMs, this.#faultMs.released + HOLD_MS] : undefined;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#stack.disposeAsync();
+  }
+
+  get #isKeptDown(): boolean {
+    return this.injector.hooks.keepsOperatorDown === true && this.injector.phase === 'active';
+  }
+
+  #kill(): void {
+    // The workload's requests would fail at the operator's webhooks, which is not a bug in the operator.
+    if (!this.injector.hooks.keepsOperatorDown && hasBlockingWebhook(this.#options.observer.objects())) {
+      this.workload?.signal('SIGSTOP');
+      this.#isWorkloadPaused = true;
+    }
+    this.operator.kill();
+  }
+
+  #onChange(change: Change): void {
+    this.injector.onChange(change);
+    if (!isActivity(change, this.#options.ignores, this.#options.pace)) return;
+    this.longestSilenceMs = Math.max(this.longestSilenceMs, this.silenceMs);
+    this.lastChange = change;
+    this.#activeMs = now();
+  }
+
+  /** Restarts the operator as a kubelet would. */
+  async #superviseOperator(): Promise<void> {
+    const { operator, injector } = this;
+    const { exited } = operator;
+    if (exited !== undefined) {
+      // It is normal to exit on an error during startup, and to leave the retry to the kubelet.
+      const isExcused =
+        this.#exitCount++ === 0 && injector.startMs < this.workloadMs[0] && injector.hasSeenError;
+      if (!isExcused) this.fail('operator-exited', `The operator ${exited.end?.text}.`, exited);
+    }
+    if (!operator.isDown || this.#isKeptDown || this.hasGivenUp) return;
+    await operator[Symbol.asyncDispose]();
+    await this.#proxy?.drain();
+    await injector.removeLocks();
+    operator.start(this.#options.sandbox.operator);
+  }
+
+  #superviseWorkload(): void {
+    const { workload, workloadMs } = this;
+    if (workload?.end !== undefined && workloadMs[1] === Infinity) workloadMs[1] = this.#activeMs = now();
+    if (!this.#isWorkloadPaused || !this.operator.isReady) return;
+    workload?.signal('SIGCONT');
+    this.#isWorkloadPaused = false;
+    this.#activeMs = now();
+  }
+
+  /** Releases an active fault when there are no more changes for the operator to miss. */
+  #superviseFault(): void {
+    const { operator, injector } = this;
+    const { reactionMs, pauseMs } = this.#options.pace;
+    const times = this.#faultMs;
+    if (injector.untilMs < now() && this.silenceMs > HOLD_MS) injector.onQuiet();
+    if (injector.phase === 'active' && (this.#isKeptDown || operator.isReady)) {
+      times.held = Math.min(times.held, now());
+      const isOverwritten = injector.untilMs < now() || this.workload?.end !== undefined;
+      const holdMs = HOLD_MS + (this.#isKeptDown ? 0 : reactionMs) + (isOverwritten ? 0 : 1.25 * pauseMs);
+      if (this.silenceMs > holdMs || now() - times.held > HOLD_MS_MAX) {
+        injector.release();
+        times.released = this.#activeMs = now();
+      }
+    }
+    if (injector.phase === 'over' && operator.isReady) times.recovered = Math.min(times.recovered, now());
+  }
+}
