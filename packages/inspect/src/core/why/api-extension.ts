@@ -15,6 +15,7 @@ import {
   through,
   title,
   unknown,
+  waitOr,
 } from './facts.ts';
 import type { Rules } from './rules.ts';
 import { type Backends, gatherBackends } from './service.ts';
@@ -130,7 +131,7 @@ export const definitionRules: Rules<CustomResourceDefinition, Related> = {
         'condition',
         `${title(facts)} is not established yet.`,
         [conditionText(established)],
-        'Wait, or fix the error in the condition.',
+        waitOr('fix the error in the condition.'),
       );
     if (!definition.spec.versions.some(({ served }) => served))
       return because(

@@ -14,6 +14,7 @@ import {
   patch,
   through,
   title,
+  waitThen,
 } from './facts.ts';
 import { BUDGETS, PODS } from './kinds.ts';
 import { hasFinished, inTrouble, noPodsStep, selecting } from './pods.ts';
@@ -97,7 +98,7 @@ export const budgetRules: Rules<PodDisruptionBudget, { pods: readonly Pod[]; riv
             'starting',
             `${blocks} too few of its pods are healthy.`,
             [counts],
-            'Wait. If nothing changes, ask `kubelab why` about the workload.',
+            waitThen('ask `kubelab why` about the workload.'),
           )
         : through(`${blocks} too few of its pods are healthy.`, pod, counts);
     const change =

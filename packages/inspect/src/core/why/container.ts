@@ -2,7 +2,17 @@
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { PATIENCE_MS } from './elapsed.ts';
-import { because, type Explanation, eventText, type Facts, findEvent, kubectl, said } from './facts.ts';
+import {
+  because,
+  eventText,
+  type Explanation,
+  type Facts,
+  findEvent,
+  kubectl,
+  said,
+  wait,
+  waitOr,
+} from './facts.ts';
 
 const IMAGE_STEPS: Readonly<Record<string, string>> = {
   InvalidImageName: 'Correct the image name.',
@@ -51,7 +61,7 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
   if (running !== undefined && last !== undefined) return whyEnded(facts, status, last);
   const answer =
     running === undefined ? `${who} is being created.` : `${who} is running, but is not ready yet.`;
-  return because('starting', answer, [eventText(own.events[0])], running ? `Wait, or see ${logs}.` : 'Wait.');
+  return because('starting', answer, [eventText(own.events[0])], running ? waitOr(`see ${logs}.`) : wait());
 }
 
 /** Explains why a container exited. */

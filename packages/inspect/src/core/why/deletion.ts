@@ -3,8 +3,9 @@ import type { PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api'
 import { isTerminating } from '@kubelab/api/pods';
 import { dependentsOf } from './dependents.ts';
 import {
-  type AnyObject,
   address,
+  type Advice,
+  type AnyObject,
   because,
   CHECK_CONTROLLER,
   type Explanation,
@@ -16,6 +17,8 @@ import {
   some,
   through,
   title,
+  wait,
+  waitThen,
 } from './facts.ts';
 import { CLAIMS, isKind, PODS, VOLUMES } from './kinds.ts';
 import { claimsOf, hasFinished } from './pods.ts';
@@ -26,13 +29,13 @@ const VOLUME_PROTECTION = 'kubernetes.io/pv-protection';
 const FOREGROUND = 'foregroundDeletion';
 
 /** The finalizers of Kubernetes' own controllers: what each waits for, and the next step. */
-const FINALIZERS = new Map<string, readonly [until: string, next: string]>([
+const FINALIZERS = new Map<string, readonly [until: string, next: Advice]>([
   [CLAIM_PROTECTION, ['no pod uses it', CHECK_CONTROLLER]],
   [VOLUME_PROTECTION, ['no claim is bound to it', CHECK_CONTROLLER]],
   [FOREGROUND, ['the objects that it owns are deleted', CHECK_CONTROLLER]],
   ['orphan', ['the objects that it owns are orphaned', CHECK_CONTROLLER]],
   ['batch.kubernetes.io/job-tracking', ['its Job has counted it', CHECK_CONTROLLER]],
-  ['customresourcecleanup.apiextensions.k8s.io', ['all objects of its kind are deleted', 'Wait.']],
+  ['customresourcecleanup.apiextensions.k8s.io', ['all objects of its kind are deleted', wait()]],
   [
     'resource.kubernetes.io/delete-protection',
     [
@@ -61,7 +64,11 @@ export const deletionRules: Rules<AnyObject, Related> = {
     const found = whyHeld(facts, awaited);
     const { spec, status } = facts.object as PersistentVolumeClaim;
     if (!isKind(facts.subject, CLAIMS) || status?.phase !== 'Bound') return found;
-    return { ...found, next: `${dataWarning(spec?.volumeName, facts.volume)} ${found.next}` };
+    return {
+      ...found,
+      next: `${dataWarning(spec?.volumeName, facts.volume)} ${found.next}`,
+      whenOverdue: undefined,
+    };
   },
 };
 
@@ -152,6 +159,6 @@ export function whyAwaited(
   const waits = `${title(facts)} is waiting for ${title(awaited)} to be deleted.`;
   if (problem !== undefined && isTerminating(awaited.object)) return through(waits, problem, ...evidence);
   const remove = kubectl(awaited, 'delete', address(awaited), '--dry-run=server');
-  const next = `Wait. If nothing changes, ${remove} shows whether its deletion is rejected.`;
+  const next = waitThen(`${remove} shows whether its deletion is rejected.`);
   return because('ending', waits, evidence, next);
 }

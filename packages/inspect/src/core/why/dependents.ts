@@ -1,35 +1,10 @@
 /** Finds the objects that name another one as their owner. */
 import type { AnyObject, Subject } from './facts.ts';
-import {
-  CLAIMS,
-  CRON_JOBS,
-  DAEMON_SETS,
-  DEPLOYMENTS,
-  INGRESSES,
-  JOBS,
-  type Kind,
-  PODS,
-  REPLICA_SETS,
-  REPLICATION_CONTROLLERS,
-  SERVICES,
-  STATEFUL_SETS,
-} from './kinds.ts';
+import { CLAIMS, INGRESSES, type Kind, PODS, SERVICES, WORKLOADS } from './kinds.ts';
 import { type Lookup, subjectOf } from './rules.ts';
 
 /** The built-in kinds that operators create and that can be in trouble. Workloads come first, because they explain the others. */
-const USUAL = [
-  DEPLOYMENTS,
-  STATEFUL_SETS,
-  DAEMON_SETS,
-  REPLICA_SETS,
-  REPLICATION_CONTROLLERS,
-  CRON_JOBS,
-  JOBS,
-  PODS,
-  CLAIMS,
-  SERVICES,
-  INGRESSES,
-];
+const USUAL = [...WORKLOADS, PODS, CLAIMS, SERVICES, INGRESSES];
 
 function isBuiltIn({ group }: Kind): boolean {
   return !group.includes('.') || /^(?!gateway\.|snapshot\.)[\w.]+\.k8s\.io$/.test(group);

@@ -5,12 +5,10 @@ import { conditionsIn } from './other.ts';
 
 /** Most steps of a healthy cluster take less than this. */
 export const PATIENCE_MS = 2 * 60_000;
-const WAIT = /^Wait(\. |, or |\.$)(If (nothing changes|the counts do not change), )?/;
 
 /** Replaces the advice to wait if the object has not changed for a long time. */
 export function withElapsedTime(facts: Facts, found: Explanation): Explanation {
-  // If the cause is in another object, the answer already includes that object's elapsed time.
-  if (!found.next.startsWith('Wait') || found.sentences !== undefined) return found;
+  if (found.whenOverdue === undefined) return found;
   const { creationTimestamp, deletionTimestamp, managedFields = [] } = facts.object?.metadata ?? {};
   const times = [
     creationTimestamp,
@@ -20,11 +18,11 @@ export function withElapsedTime(facts: Facts, found: Explanation): Explanation {
   ];
   const changedMs = Math.max(...times.map((time) => Date.parse(time ?? '') || 0));
   if (changedMs === 0 || facts.nowMs - changedMs < PATIENCE_MS) return found;
-  const step =
-    found.next.replace(WAIT, '') || `Look for the cause in ${kubectl(facts, 'describe', address(facts))}.`;
+  const step = found.whenOverdue || `Look for the cause in ${kubectl(facts, 'describe', address(facts))}.`;
   const elapsed = `${title(facts)} has not changed for ${humanDuration(facts.nowMs - changedMs)}`;
   return {
     ...found,
+    whenOverdue: undefined,
     next: `${elapsed}, so waiting may not help. ${step.charAt(0).toUpperCase()}${step.slice(1)}`,
   };
 }

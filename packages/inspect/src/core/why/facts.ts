@@ -49,7 +49,12 @@ export interface Explanation {
   /** If the answer leads through another object: its sentence about the object asked for, and that about the cause. */
   readonly sentences?: readonly [waits: string, cause: string];
   readonly next: string;
+  /** Set if `next` advises waiting: what to do instead when the object has not changed for a long time. May be empty. */
+  readonly whenOverdue?: string | undefined;
 }
+
+/** The next step. Advice to wait comes from `wait`, `waitOr` or `waitThen`. */
+export type Advice = string | Pick<Explanation, 'next' | 'whenOverdue'>;
 
 /** The rules found no problem. */
 export interface Clear {
@@ -74,17 +79,29 @@ export function unknown(summary: string, examined: string): Clear {
   return { outcome: 'unknown', summary, examined };
 }
 
-export const CHECK_CONTROLLER =
-  'Wait. If nothing changes, check with `kubelab status` that a controller manager is running.';
+export function wait(remark = ''): Advice {
+  return { next: `Wait. ${remark}`.trim(), whenOverdue: remark };
+}
+
+export function waitOr(step: string): Advice {
+  return { next: `Wait, or ${step}`, whenOverdue: step };
+}
+
+export function waitThen(step: string, condition = 'nothing changes'): Advice {
+  return { next: `Wait. If ${condition}, ${step}`, whenOverdue: step };
+}
+
+export const CHECK_CONTROLLER = waitThen('check with `kubelab status` that a controller manager is running.');
 
 /** Leaves out the pieces of evidence that are missing. */
 export function because(
   cause: string,
   answer: string,
   evidence: readonly (string | undefined)[],
-  next: string,
+  next: Advice,
 ): Explanation {
-  return { cause, answer, evidence: evidence.filter((line) => line !== undefined), next };
+  const advice = typeof next === 'string' ? { next } : next;
+  return { cause, answer, evidence: evidence.filter((line) => line !== undefined), ...advice };
 }
 
 /** The explanation of the object that is waited for, behind a sentence about the one that waits. Objects in between become evidence. */

@@ -4,8 +4,8 @@ import {
   type AnyObject,
   because,
   currentWarnings,
-  type Explanation,
   eventText,
+  type Explanation,
   type Finding,
   healthy,
   isProblem,
@@ -16,6 +16,7 @@ import {
   through,
   title,
   unknown,
+  waitThen,
 } from './facts.ts';
 import { INGRESS_CLASSES, NAMESPACES, SECRETS, SERVICES } from './kinds.ts';
 import { type Client, checkPolicies } from './network-policy.ts';
@@ -139,7 +140,7 @@ export const ingressRules: Rules<Ingress, Related> = {
         'controller',
         `No ingress controller has given ${title(facts)} an address.`,
         [],
-        'Wait. If nothing changes, check that the controller of its class is running.',
+        waitThen('check that the controller of its class is running.'),
       );
     if (isProblem(policy)) return through(`${title(facts)} cannot reach a backend.`, policy);
     const examined =

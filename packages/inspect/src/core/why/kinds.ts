@@ -48,6 +48,16 @@ export const WEBHOOK_CONFIGURATIONS = ['Mutating', 'Validating'].map((word) =>
   ),
 );
 
+export const WORKLOADS = [
+  DEPLOYMENTS,
+  STATEFUL_SETS,
+  DAEMON_SETS,
+  REPLICA_SETS,
+  REPLICATION_CONTROLLERS,
+  CRON_JOBS,
+  JOBS,
+];
+
 export function isKind(one: Pick<Kind, 'group' | 'kind'>, other: Kind): boolean {
   return one.group === other.group && one.kind === other.kind;
 }

@@ -69,7 +69,8 @@ export const nodeRules: Rules<Node, { lease: Lease | undefined }> = {
   },
 };
 
-export function whyNotReady(node: Node): Explanation | undefined {
+/** `noun` is how the next step refers to the node. */
+export function whyNotReady(node: Node, noun = 'it'): Explanation | undefined {
   const { name } = node.metadata;
   const ready = getCondition(node.status?.conditions, 'Ready');
   if (ready?.status === 'True') return undefined;
@@ -79,7 +80,7 @@ export function whyNotReady(node: Node): Explanation | undefined {
       'node',
       `Node ${name} is not ready because its kubelet is not reporting.`,
       evidence,
-      reviveStep(name),
+      reviveStep(name, noun),
     );
   if (lacksCniPlugin(node.status?.conditions))
     return because(
@@ -89,7 +90,7 @@ export function whyNotReady(node: Node): Explanation | undefined {
       INSTALL_CNI_STEP,
     );
   const next = /shut(ting)? ?down/i.test(ready.message ?? '')
-    ? reviveStep(name)
+    ? reviveStep(name, noun)
     : `Fix the error in the condition. \`kubelab logs ${name}\` shows the kubelet's log.`;
   return because('node', `Node ${name} is not ready.`, evidence, next);
 }
@@ -113,11 +114,11 @@ function whyUnderPressure(facts: Facts, node: Node): Explanation | undefined {
   );
 }
 
-export function reviveStep(member: string): string {
+export function reviveStep(member: string, noun = 'it'): string {
   const [start, resume, reconnect] = ['start', 'resume', 'reconnect'].map(
     (verb) => `\`kubelab ${verb} ${member}\``,
   );
-  return `Start it with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.`;
+  return `Start ${noun} with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.`;
 }
 
 /** The process of the lab that a pod in kube-system represents. */

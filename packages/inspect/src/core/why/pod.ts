@@ -10,8 +10,8 @@ import {
   type AnyObject,
   because,
   conditionText,
-  type Explanation,
   eventText,
+  type Explanation,
   type Facts,
   type Finding,
   healthy,
@@ -20,6 +20,7 @@ import {
   said,
   through,
   title,
+  wait,
 } from './facts.ts';
 import {
   DAEMON_SETS,
@@ -200,7 +201,7 @@ function whyNotReadyYet(facts: Known<Pod>): Explanation {
   const ready = getCondition(facts.object.status?.conditions, 'Ready');
   const evidence = [ready && said('condition Ready', ready.message), eventText(facts.events[0])];
   if (ready?.reason !== 'ReadinessGatesNotReady')
-    return because('starting', `${title(facts)} is waiting for its node's kubelet.`, evidence, 'Wait.');
+    return because('starting', `${title(facts)} is waiting for its node's kubelet.`, evidence, wait());
   const next = 'Check the controller that should set that condition.';
   return because('readiness-gate', `${title(facts)} is waiting for a readiness gate.`, evidence, next);
 }
@@ -218,14 +219,8 @@ function whyNodeIsSilent(facts: Known<Pod, Related>): Explanation | undefined {
       [],
       'Recreate the pod without that `nodeName`.',
     );
-  const notReady = whyNotReady(node);
-  return (
-    notReady && {
-      ...notReady,
-      answer: `${bound}, which is not ready.`,
-      next: notReady.next.replace('Start it', 'Start the node'),
-    }
-  );
+  const notReady = whyNotReady(node, 'the node');
+  return notReady && { ...notReady, answer: `${bound}, which is not ready.` };
 }
 
 function whyTerminating(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
@@ -244,7 +239,7 @@ function whyTerminating(facts: Known<Pod, Related>, awaited?: Explanation): Find
   // While a pod terminates normally, the question is what has evicted it.
   return (
     whyEvicted(facts) ??
-    because('ending', answer, [since], 'Wait. A program that exits on SIGTERM stops sooner.')
+    because('ending', answer, [since], wait('A program that exits on SIGTERM stops sooner.'))
   );
 }
 

@@ -5,13 +5,13 @@ import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
 import { isTerminating } from '@kubelab/api/pods';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
 import {
-  type AnyObject,
   address,
+  type AnyObject,
   because,
   CHECK_CONTROLLER,
   conditionText,
-  type Explanation,
   eventText,
+  type Explanation,
   healthy,
   kubectl,
   nameOf,
@@ -19,6 +19,7 @@ import {
   some,
   through,
   title,
+  waitThen,
 } from './facts.ts';
 import { CLAIMS, NODES, PODS, REPLICA_SETS } from './kinds.ts';
 import { inTrouble, isActive, lossWarning, mostRestarted, ownedBy, selecting } from './pods.ts';
@@ -127,8 +128,10 @@ export const rolloutRules: Rules<Workload, Related> = {
         ? ` A pod counts as available after it has been ready for ${minReadySeconds} s.`
         : '';
     const evidence = [counts, deadline, eventText(facts.events.find(({ type }) => type === 'Warning'))];
-    const next =
-      "Wait. If the counts do not change, `kubelab logs controller-manager-1` shows the controller's errors.";
+    const next = waitThen(
+      "`kubelab logs controller-manager-1` shows the controller's errors.",
+      'the counts do not change',
+    );
     return because('starting', `The rollout of ${title(facts)} has not finished.${delay}`, evidence, next);
   },
 };

@@ -17,6 +17,7 @@ import {
   said,
   through,
   title,
+  wait,
 } from './facts.ts';
 import { CLAIMS, DEPLOYMENTS, NODES, PODS } from './kinds.ts';
 import { INSTALL_CNI_STEP } from './node.ts';
@@ -76,7 +77,9 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
     const { schedulerName = 'default-scheduler' } = pod.spec;
     const next =
       schedulerName === 'default-scheduler'
-        ? 'Wait. If `kubelab status` shows that no scheduler is running, start one with `kubelab start scheduler-1`.'
+        ? wait(
+            'If `kubelab status` shows that no scheduler is running, start one with `kubelab start scheduler-1`.',
+          )
         : 'Start the scheduler with that name, or recreate the pod without `schedulerName`.';
     return because(
       'scheduler',
@@ -88,7 +91,7 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
   const nominated = pod.status?.nominatedNodeName;
   if (nominated) {
     const answer = `${title(facts)} is waiting for the pods that it preempted on node ${nominated} to terminate.`;
-    return because('starting', answer, [verdict], 'Wait.');
+    return because('starting', answer, [verdict], wait());
   }
   // What follows `preemption:` is about evicting other pods.
   const [reasons = ''] = (scheduled.message ?? '').split('preemption:');
@@ -140,6 +143,8 @@ function candidates({ nodes = [], object }: Known<Pod, Unscheduled>): Node[] {
   return nodes.filter((node) => nodeAffinityMatches(object, node));
 }
 
+/** Explains the other steps, and is not an alternative to them. */
+const VOLUME_REMARK = 'Its volume can only be used on certain nodes, so one of those must accept the pod.';
 const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
   [/Insufficient/, "Lower the pod's `resources.requests`, or add a node that has enough room."],
   [/Too many pods/, 'Delete some pods, or add a node.'],
@@ -156,10 +161,7 @@ const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
     /allocate all claims|resourceclaim/i,
     'Check with `kubectl get resourceclaims,resourceslices` that its claims exist and that a matching device is free.',
   ],
-  [
-    /volume node affinity|PersistentVolume's node affinity/,
-    'Its volume can only be used on certain nodes, so one of those must accept the pod.',
-  ],
+  [/volume node affinity|PersistentVolume's node affinity/, VOLUME_REMARK],
   [/no nodes available/, 'Add a node with `kubelab up --nodes 1`.'],
 ];
 const STEPS_MAX = 3;
@@ -188,7 +190,10 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
     ...STEPS.filter(([reason]) => reason.test(reasons)).map(([, step]) => step),
   ];
   return (
-    all.slice(0, STEPS_MAX).join(' Or: ').replace(' Or: Its', ' Its') ||
+    all
+      .slice(0, STEPS_MAX)
+      .map((step, index) => (index === 0 || step === VOLUME_REMARK ? step : `Or: ${step}`))
+      .join(' ') ||
     "Change the pod to avoid the scheduler's reasons, or add a node that meets its requirements."
   );
 }

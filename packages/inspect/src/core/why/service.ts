@@ -8,8 +8,8 @@ import {
   because,
   CHECK_CONTROLLER,
   currentWarnings,
-  type Explanation,
   eventText,
+  type Explanation,
   type Facts,
   type Finding,
   healthy,
@@ -18,6 +18,7 @@ import {
   through,
   title,
   unknown,
+  wait,
 } from './facts.ts';
 import { PODS, SERVICES, SLICES } from './kinds.ts';
 import { checkPolicies } from './network-policy.ts';
@@ -115,7 +116,7 @@ function whyNoAddress(facts: Known<Service>): Explanation | undefined {
   const forward = kubectl(facts, 'port-forward', address(facts), `:${spec.ports?.[0]?.port}`);
   const next =
     warning === undefined
-      ? `Wait. If the lab has no address range for load balancers, use ${forward} or a node port.`
+      ? wait(`If the lab has no address range for load balancers, use ${forward} or a node port.`)
       : 'Change or remove `loadBalancerIP`, or delete a LoadBalancer Service that you do not need.';
   return because('load-balancer', `${without}.`, [eventText(warning)], next);
 }

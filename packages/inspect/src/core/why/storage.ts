@@ -15,8 +15,8 @@ import {
   because,
   CHECK_CONTROLLER,
   conditionText,
-  type Explanation,
   eventText,
+  type Explanation,
   type Facts,
   findEvent,
   healthy,
@@ -28,6 +28,7 @@ import {
   some,
   through,
   title,
+  waitThen,
 } from './facts.ts';
 import { NODES, PODS, STORAGE_CLASSES, VOLUMES } from './kinds.ts';
 import { whyNotReady } from './node.ts';
@@ -210,7 +211,9 @@ function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): E
       evidence,
       'Fix the error in the event. Most fields of a claim can only be changed by recreating it.',
     );
-  const next = `Wait. If nothing changes, install or start the provisioner ${provisioner}, or recreate the claim with another class.`;
+  const next = waitThen(
+    `install or start the provisioner ${provisioner}, or recreate the claim with another class.`,
+  );
   return because(
     'claim',
     `${without} the provisioner ${provisioner} has not created one.`,
@@ -226,7 +229,7 @@ function whyNotResized(facts: Claim): Explanation | undefined {
   const conditions = status?.conditions ?? [];
   const next = conditions.some(({ type }) => type === 'FileSystemResizePending')
     ? 'Start or restart a pod that uses the claim, so that its node grows the file system.'
-    : "Wait. If nothing changes, check that the resizer of the volume's driver is running.";
+    : waitThen("check that the resizer of the volume's driver is running.");
   return because(
     'resize',
     `${title(facts)} has not grown from ${size} to ${wanted} yet.`,

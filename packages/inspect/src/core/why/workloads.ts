@@ -11,26 +11,8 @@ import {
   through,
   title,
 } from './facts.ts';
-import {
-  CRON_JOBS,
-  DAEMON_SETS,
-  DEPLOYMENTS,
-  JOBS,
-  REPLICA_SETS,
-  REPLICATION_CONTROLLERS,
-  STATEFUL_SETS,
-} from './kinds.ts';
+import { WORKLOADS } from './kinds.ts';
 import { type Lookup, subjectOf } from './rules.ts';
-
-const WORKLOADS = [
-  DEPLOYMENTS,
-  STATEFUL_SETS,
-  DAEMON_SETS,
-  REPLICA_SETS,
-  REPLICATION_CONTROLLERS,
-  CRON_JOBS,
-  JOBS,
-];
 
 interface Workload extends AnyObject {
   readonly spec?: {

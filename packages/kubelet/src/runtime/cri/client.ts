@@ -1,8 +1,8 @@
 import { errorMessage } from '@kubelab/component-base';
 import { loadProto, RpcError, StatusCode } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
-import { RuntimeError } from '../types.ts';
-import type { ContainerStatus } from './messages.ts';
+import { ignoreNotFound, RuntimeError } from '../types.ts';
+import type { ContainerStatus, PodSandboxStatus } from './messages.ts';
 
 /** Calls the two services of a CRI runtime. Errors are `RuntimeError`s. */
 export class CriClient {
@@ -20,8 +20,17 @@ export class CriClient {
     return withReason(this.channel.unary<T>(this.#runtime, rpc, request));
   }
 
+  /** Does nothing if the sandbox or container does not exist. */
+  async callIfExists(rpc: string, request: object): Promise<void> {
+    await this.call(rpc, request).catch(ignoreNotFound);
+  }
+
   callImages<T>(rpc: string, request: object): Promise<T> {
     return withReason(this.channel.unary<T>(this.#images, rpc, request));
+  }
+
+  async sandboxStatus(podSandboxId: string): Promise<PodSandboxStatus> {
+    return (await this.call<{ status: PodSandboxStatus }>('PodSandboxStatus', { podSandboxId })).status;
   }
 
   async containerStatus(containerId: string): Promise<ContainerStatus> {

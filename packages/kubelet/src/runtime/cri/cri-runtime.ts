@@ -2,35 +2,21 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
-import { containerLogPath, LABEL, podOf } from '../../core/names.ts';
 import { diskUsage } from '../../volumes/disk-usage.ts';
 import { cgroupStats } from '../docker/cgroup-stats.ts';
 import { PodPorts } from '../docker/port-forward.ts';
-import {
-  type AppliedResources,
-  type ContainerRecord,
-  ignoreNotFound,
-  type PodSandboxConfig,
-  type Runtime,
-  RuntimeError,
-  type StateEntry,
-} from '../types.ts';
+import type { PodSandboxConfig, Runtime } from '../types.ts';
 import { addressesOf } from '../../core/pod-status.ts';
 import { hostsFile } from '../../core/hosts-file.ts';
 import { CriClient } from './client.ts';
 import { containerMessage, resourcesMessage, sandboxMessage } from './configs.ts';
 import { Ctr } from './ctr.ts';
-import { watchEvents } from './events.ts';
+import { type EventSource, watchEvents } from './events.ts';
 import { criImages } from './images.ts';
+import { Inventory, SCHEME } from './inventory.ts';
 import { readLog } from './log-file.ts';
-import {
-  CONTAINER_STATE,
-  type Int64,
-  type ListedContainer,
-  type PodSandboxStatus,
-  SANDBOX_READY,
-} from './messages.ts';
-import { containerRecord, hasTerminal, sandboxRecord } from './records.ts';
+import { CONTAINER_STATE, type Int64, type PodSandboxStatus, SANDBOX_READY } from './messages.ts';
+import { hasTerminal, sandboxRecord } from './records.ts';
 import { converse } from './streams.ts';
 
 export interface CriRuntimeOptions {
@@ -58,26 +44,20 @@ interface StatsMessage {
   readonly writableLayer: { readonly usedBytes: Count } | null;
 }
 
+interface Context {
+  readonly options: CriRuntimeOptions;
+  readonly client: CriClient;
+  readonly inventory: Inventory;
+}
+
 /** Runs containers with any CRI runtime; tested with containerd. */
 export function criRuntime(options: CriRuntimeOptions): Runtime {
-  const { clock, nodeName, logRoot, stateDir } = options;
-  const socket = options.endpoint.replace(/^unix:\/\//, '');
-  const client = new CriClient(options.endpoint);
-  const { channel } = client;
-  const ctr = new Ctr(socket, stateDir);
-  const ours = { [LABEL.node]: nodeName };
-  const scheme = 'containerd';
-  const podUids = new Map<string, string>();
-  /** The sandbox of each container that was made here. Its status does not name it. */
-  const sandboxOf = new Map<string, string>();
-  /** The pods' network is counted for their sandboxes, which CRI keeps apart from containers. */
-  const sandboxIds = new Set<string>();
-  /** The host names of sandboxes, from which containers get the variable HOSTNAME. */
-  const hostnames = new Map<string, string>();
-  /** Changed resources of containers, because the runtime only returns the initial ones. After a restart they are set again. */
-  const updated = new Map<string, AppliedResources>();
-  /** The pids of containers and sandboxes, for their counters. */
-  const pids = new Map<string, number>();
+  const { clock, endpoint } = options;
+  const client = new CriClient(endpoint);
+  const ctr = new Ctr(endpoint.replace(/^unix:\/\//, ''), options.stateDir);
+  const inventory = new Inventory(client, options.nodeName, options.logRoot);
+  const context = { options, client, inventory };
+  const images = criImages(client, ctr, clock);
   const ports = new PodPorts(async (podSandboxId) => {
     const { status, info } = await client.inspect<PodSandboxStatus, { pid?: number }>(
       'sandbox',
@@ -86,53 +66,78 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     const ip = status.network?.ip ?? '';
     return { pid: status.state === SANDBOX_READY ? (info.pid ?? 0) : 0, isOnHost: ip === '', ip };
   }, clock);
+  const events: EventSource = {
+    channel: client.channel,
+    clock,
+    pids: inventory.pids,
+    podUidOf: (id, type) => inventory.podUidOf(id, type),
+    isRunning: (id) => inventory.isRunning(id),
+    listStates: () => inventory.listStates(),
+  };
 
-  const call = <T>(rpc: string, request: object): Promise<T> => client.call<T>(rpc, request);
-  const images = criImages(client, ctr, clock);
-
-  const self: Runtime = {
-    scheme,
+  return {
+    scheme: SCHEME,
     isHollow: false,
     writesLogFiles: true,
     ...images,
+    ...sandboxCalls(context, () => images.ensurePauseImage()),
+    ...containerCalls(context),
+    ...streamCalls(context, ctr),
+    ...statsCalls(context),
     async version() {
-      const told = await call<{ runtimeName: string; runtimeVersion: string }>('Version', { version: 'v1' });
-      return `${told.runtimeName}://${told.runtimeVersion.replace(/^v/, '')}`;
+      const version = await client.call<{ runtimeName: string; runtimeVersion: string }>('Version', {
+        version: 'v1',
+      });
+      return `${version.runtimeName}://${version.runtimeVersion.replace(/^v/, '')}`;
     },
     async networkProblem() {
-      const { status } = await call<{ status: { conditions: RuntimeCondition[] } }>('Status', {});
+      const { status } = await client.call<{ status: { conditions: RuntimeCondition[] } }>('Status', {});
       const network = status.conditions.find(({ type }) => type === 'NetworkReady');
       if (network === undefined || network.status) return undefined;
       return `container runtime network not ready: NetworkReady=false reason:${network.reason} message:${network.message}`;
     },
+    containerStatus: (id) => inventory.containerStatus(id),
+    listPods: (podUid) => inventory.listPods(podUid),
+    listStates: events.listStates,
+    subscribe: (onEvent, signal) => watchEvents(events, onEvent, signal),
+    portForward: (sandboxId, port) => ports.connect(sandboxId, port),
+    close() {
+      ports.close();
+      client.close();
+    },
+  };
+}
 
+function sandboxCalls({ options, client, inventory }: Context, ensurePauseImage: () => Promise<void>) {
+  return {
     async runPodSandbox(config) {
-      await images.ensurePauseImage();
+      await ensurePauseImage();
       const message = sandboxMessage(config, options);
       mkdirSync(message.logDirectory, { recursive: true, mode: 0o755 });
-      const { podSandboxId: id } = await call<{ podSandboxId: string }>('RunPodSandbox', {
+      const { podSandboxId: id } = await client.call<{ podSandboxId: string }>('RunPodSandbox', {
         config: message,
         runtimeHandler: config.runtimeHandler ?? '',
       });
-      podUids.set(id, config.pod.uid);
-      hostnames.set(id, message.hostname);
-      const sandbox = sandboxRecord(await sandboxStatus(id));
-      await writeHosts(id, config, addressesOf(sandbox));
+      inventory.podUids.set(id, config.pod.uid);
+      inventory.hostnames.set(id, message.hostname);
+      const sandbox = sandboxRecord(await client.sandboxStatus(id));
+      await writeHosts(hostsFolder(options, id), config, addressesOf(sandbox));
       return sandbox;
     },
-    stopPodSandbox: (id) => callUnlessDone('StopPodSandbox', { podSandboxId: id }),
+    stopPodSandbox: (id) => client.callIfExists('StopPodSandbox', { podSandboxId: id }),
     async removePodSandbox(id) {
-      await callUnlessDone('StopPodSandbox', { podSandboxId: id });
-      await callUnlessDone('RemovePodSandbox', { podSandboxId: id });
-      podUids.delete(id);
-      hostnames.delete(id);
-      sandboxIds.delete(id);
-      pids.delete(id);
-      await rm(hostsFolder(id), { recursive: true, force: true });
+      await client.callIfExists('StopPodSandbox', { podSandboxId: id });
+      await client.callIfExists('RemovePodSandbox', { podSandboxId: id });
+      inventory.forget(id);
+      await rm(hostsFolder(options, id), { recursive: true, force: true });
     },
+  } satisfies Partial<Runtime>;
+}
 
+function containerCalls({ options, client, inventory }: Context) {
+  return {
     async createContainer(sandboxId, config) {
-      const hostPath = join(hostsFolder(sandboxId), 'hosts');
+      const hostPath = join(hostsFolder(options, sandboxId), 'hosts');
       const takesHosts = !config.mounts.some(({ containerPath }) => containerPath === '/etc/hosts');
       const hosts = {
         hostPath,
@@ -141,14 +146,14 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
         propagation: 'private',
       } as const;
       const mounts = takesHosts ? [...config.mounts, hosts] : config.mounts;
-      const { containerId: id } = await call<{ containerId: string }>('CreateContainer', {
+      const { containerId: id } = await client.call<{ containerId: string }>('CreateContainer', {
         podSandboxId: sandboxId,
-        config: containerMessage({ ...config, mounts }, nodeName),
+        config: containerMessage({ ...config, mounts }, options.nodeName),
         sandboxConfig: sandboxMessage(
           {
             pod: config.pod,
             attempt: 0,
-            hostname: await hostnameOf(sandboxId),
+            hostname: await inventory.hostnameOf(sandboxId),
             dns: undefined,
             hostAliases: [],
             namespaces: config.namespaces,
@@ -159,85 +164,34 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
           options,
         ),
       });
-      podUids.set(id, config.pod.uid);
-      sandboxOf.set(id, sandboxId);
+      inventory.podUids.set(id, config.pod.uid);
+      inventory.sandboxOf.set(id, sandboxId);
       return id;
     },
-    startContainer: (id) => call('StartContainer', { containerId: id }),
+    startContainer: (id) => client.call('StartContainer', { containerId: id }),
     stopContainer: (id, gracePeriodSeconds) =>
-      callUnlessDone('StopContainer', { containerId: id, timeout: Math.max(0, gracePeriodSeconds) }),
+      client.callIfExists('StopContainer', { containerId: id, timeout: Math.max(0, gracePeriodSeconds) }),
     async removeContainer(id) {
-      const path = await logPathOf(id).catch(() => '');
-      await callUnlessDone('RemoveContainer', { containerId: id });
-      podUids.delete(id);
-      sandboxOf.delete(id);
-      updated.delete(id);
-      pids.delete(id);
+      const path = await inventory.logPathOf(id).catch(() => '');
+      await client.callIfExists('RemoveContainer', { containerId: id });
+      inventory.forget(id);
       if (path !== '') await rm(path, { force: true });
     },
-    async containerStatus(id) {
-      const podSandboxId =
-        sandboxOf.get(id) ?? (await listed()).containers.find((found) => found.id === id)?.podSandboxId;
-      if (podSandboxId === undefined) throw new RuntimeError('not-found', `no such container: ${id}`);
-      return recordOf({ id, podSandboxId });
-    },
     async updateContainerResources(id, resources) {
-      await call('UpdateContainerResources', { containerId: id, linux: resourcesMessage(resources) });
-      updated.set(id, resources);
+      await client.call('UpdateContainerResources', { containerId: id, linux: resourcesMessage(resources) });
+      inventory.updatedResources.set(id, resources);
     },
-
     updateContainerCpus: (id, cpusetCpus) =>
-      call('UpdateContainerResources', { containerId: id, linux: { cpusetCpus } }),
+      client.call('UpdateContainerResources', { containerId: id, linux: { cpusetCpus } }),
+  } satisfies Partial<Runtime>;
+}
 
-    async listPods(podUid) {
-      const { sandboxes, containers } = await listed(podUid);
-      const newestFirst = (a: { attempt: number }, b: { attempt: number }) => b.attempt - a.attempt;
-      const found = await Promise.all([
-        Promise.all(sandboxes.map(({ id }) => sandboxStatus(id).then(sandboxRecord, ignoreNotFound))),
-        Promise.all(containers.map((container) => recordOf(container).catch(ignoreNotFound))),
-      ]);
-      return {
-        sandboxes: found[0].flatMap((record) => record ?? []).toSorted(newestFirst),
-        containers: found[1].flatMap((record) => record ?? []).toSorted(newestFirst),
-      };
-    },
-    async listStates() {
-      const { sandboxes, containers } = await listed();
-      return [
-        ...sandboxes.map(({ id, labels, state }) => entryOf(id, labels, state === SANDBOX_READY)),
-        ...containers.map(({ id, labels, state }) => entryOf(id, labels, state === CONTAINER_STATE.running)),
-      ];
-    },
-    subscribe: (onEvent, signal) =>
-      watchEvents(
-        {
-          channel,
-          clock,
-          pids,
-          // An unknown start is that of a sandbox which is just being made, or of somebody else's container.
-          podUidOf: async (id, type) =>
-            podUids.get(id) ??
-            (type === 'started'
-              ? undefined
-              : (await self.listStates()).find((entry) => entry.id === id)?.podUid),
-          isRunning: async (id) => {
-            const status = await client.containerStatus(id).catch(() => undefined);
-            if (status !== undefined) return status.state === CONTAINER_STATE.running;
-            return sandboxStatus(id).then(
-              ({ state }) => state === SANDBOX_READY,
-              () => false,
-            );
-          },
-          listStates: () => self.listStates(),
-        },
-        onEvent,
-        signal,
-      ),
-
+function streamCalls({ client, inventory }: Context, ctr: Ctr) {
+  return {
     async execSync(id, command, timeoutMs) {
       const timeout = Math.max(1, Math.ceil(timeoutMs / 1000));
       try {
-        const { stdout, stderr, exitCode } = await call<{
+        const { stdout, stderr, exitCode } = await client.call<{
           stdout: Uint8Array;
           stderr: Uint8Array;
           exitCode: number;
@@ -260,12 +214,12 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
         stdout: true,
         stderr: false,
       };
-      const { url } = await call<{ url: string }>('Exec', request);
+      const { url } = await client.call<{ url: string }>('Exec', request);
       return converse(url, io, tty);
     },
     async attach(id, io) {
       const tty = hasTerminal(await client.containerStatus(id));
-      const { url } = await call<{ url: string }>('Attach', {
+      const { url } = await client.call<{ url: string }>('Attach', {
         containerId: id,
         tty,
         stdin: io.stdin !== undefined,
@@ -274,119 +228,47 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
       });
       await converse(url, io, tty);
     },
-    portForward: (sandboxId, port) => ports.connect(sandboxId, port),
     async logs(id, logOptions, out, signal) {
-      const path = await logPathOf(id);
+      const path = await inventory.logPathOf(id);
       const isRunning = async () => (await client.containerStatus(id)).state === CONTAINER_STATE.running;
       await readLog(path, { ...logOptions, isRunning: () => isRunning().catch(() => false) }, out, signal);
     },
+    reopenLog: (id) => client.call('ReopenContainerLog', { containerId: id }),
+  } satisfies Partial<Runtime>;
+}
 
-    reopenLog: (id) => call('ReopenContainerLog', { containerId: id }),
-
+function statsCalls({ options: { clock }, client, inventory }: Context) {
+  return {
     async containerStats(id) {
-      const pid = pids.get(id) ?? (await pidOf(id));
+      const pid = inventory.pids.get(id) ?? (await inventory.pidOf(id));
       if (pid === 0) return undefined;
-      pids.set(id, pid);
+      inventory.pids.set(id, pid);
       const stats = await cgroupStats(pid, clock.now(), id);
-      if (stats === undefined) pids.delete(id);
+      if (stats === undefined) inventory.pids.delete(id);
       return stats;
     },
     nodeStats: () => cgroupStats(process.pid, clock.now()),
     async containerDiskBytes(id) {
-      const own = Number((await statsOf(id))?.writableLayer?.usedBytes?.value ?? 0);
-      return own + (await diskUsage(dirname(await logPathOf(id))));
+      // The call fails if the container has just exited.
+      const answer = await client
+        .call<{ stats: StatsMessage | null }>('ContainerStats', { containerId: id })
+        .catch(() => undefined);
+      const own = Number(answer?.stats?.writableLayer?.usedBytes?.value ?? 0);
+      return own + (await diskUsage(dirname(await inventory.logPathOf(id))));
     },
-    close() {
-      ports.close();
-      channel.close();
-    },
-  };
-  return self;
-
-  async function callUnlessDone(rpc: string, request: object): Promise<void> {
-    await call(rpc, request).catch(ignoreNotFound);
-  }
-
-  async function sandboxStatus(id: string): Promise<PodSandboxStatus> {
-    return (await call<{ status: PodSandboxStatus }>('PodSandboxStatus', { podSandboxId: id })).status;
-  }
-
-  async function hostnameOf(podSandboxId: string): Promise<string> {
-    const known = hostnames.get(podSandboxId);
-    if (known !== undefined) return known;
-    // The sandbox is from before the kubelet's restart.
-    const { info } = await client.inspect<unknown, { config?: { hostname?: string } }>(
-      'sandbox',
-      podSandboxId,
-    );
-    return info.config?.hostname ?? '';
-  }
-
-  async function listed(podUid?: string) {
-    const labelSelector = podUid === undefined ? ours : { ...ours, [LABEL.podUid]: podUid };
-    const [{ items }, { containers }] = await Promise.all([
-      call<{ items: { id: string; state: number; labels: Record<string, string> }[] }>('ListPodSandbox', {
-        filter: { labelSelector },
-      }),
-      call<{ containers: ListedContainer[] }>('ListContainers', { filter: { labelSelector } }),
-    ]);
-    for (const { id } of items) sandboxIds.add(id);
-    return { sandboxes: items, containers };
-  }
-
-  async function recordOf({
-    id,
-    podSandboxId,
-  }: Pick<ListedContainer, 'id' | 'podSandboxId'>): Promise<ContainerRecord> {
-    const status = await client.containerStatus(id);
-    podUids.set(id, podOf(status.labels).uid);
-    const record = containerRecord(status, podSandboxId, scheme);
-    const resources = updated.get(id) ?? record.resources;
-    return resources === undefined ? record : { ...record, resources };
-  }
-
-  async function logPathOf(id: string): Promise<string> {
-    const status = await client.containerStatus(id);
-    if (status.logPath !== '') return status.logPath;
-    const { name = '', attempt = 0 } = status.metadata ?? {};
-    return containerLogPath(logRoot, { pod: podOf(status.labels), name, attempt });
-  }
-
-  /** Returns 0 if the container or sandbox is not running. */
-  async function pidOf(id: string): Promise<number> {
-    const what = sandboxIds.has(id) ? 'sandbox' : 'container';
-    const { status, info } = await client.inspect<{ state: number }, { pid?: number }>(what, id);
-    const running = what === 'sandbox' ? SANDBOX_READY : CONTAINER_STATE.running;
-    return status.state === running ? (info.pid ?? 0) : 0;
-  }
-
-  async function statsOf(id: string): Promise<StatsMessage | null> {
-    try {
-      return (await call<{ stats: StatsMessage | null }>('ContainerStats', { containerId: id })).stats;
-    } catch {
-      return null; // it has just ended: there is nothing to measure
-    }
-  }
-
-  function hostsFolder(sandboxId: string): string {
-    return join(stateDir, 'sandboxes', sandboxId);
-  }
-
-  async function writeHosts(
-    sandboxId: string,
-    config: PodSandboxConfig,
-    ips: readonly string[],
-  ): Promise<void> {
-    mkdirSync(hostsFolder(sandboxId), { recursive: true });
-    const { hostname, domainname, hostAliases, namespaces } = config;
-    const own = hostsFile({ ips, hostname, domainname, hostAliases });
-    const text = namespaces.hostNetwork
-      ? `${await readFile('/etc/hosts', 'utf8').catch(() => '')}\n${own}`
-      : own;
-    writeFileSync(join(hostsFolder(sandboxId), 'hosts'), text, { mode: 0o644 });
-  }
+  } satisfies Partial<Runtime>;
 }
 
-function entryOf(id: string, labels: Readonly<Record<string, string>>, isRunning: boolean): StateEntry {
-  return { id, podUid: podOf(labels).uid, isRunning };
+function hostsFolder({ stateDir }: CriRuntimeOptions, sandboxId: string): string {
+  return join(stateDir, 'sandboxes', sandboxId);
+}
+
+async function writeHosts(folder: string, config: PodSandboxConfig, ips: readonly string[]): Promise<void> {
+  mkdirSync(folder, { recursive: true });
+  const { hostname, domainname, hostAliases, namespaces } = config;
+  const own = hostsFile({ ips, hostname, domainname, hostAliases });
+  const text = namespaces.hostNetwork
+    ? `${await readFile('/etc/hosts', 'utf8').catch(() => '')}\n${own}`
+    : own;
+  writeFileSync(join(folder, 'hosts'), text, { mode: 0o644 });
 }
