@@ -177,7 +177,7 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
         'concurrency',
         `${title(facts)} skips runs because Job ${running} is still running.`,
         [schedule, eventText(newest)],
-        next,
+        { next, whenOverdue: next },
       );
     }
     const missed = whyMissed(facts, schedule);

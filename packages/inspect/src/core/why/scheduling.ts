@@ -63,7 +63,7 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
       'gate',
       `${title(facts)} is blocked by its scheduling gates.`,
       [`gates: ${gates.join(', ')}`],
-      next,
+      { next, whenOverdue: next },
     );
   }
   const scheduled = getCondition(pod.status?.conditions, 'PodScheduled');
