@@ -1,4 +1,4 @@
-/** Checks that each field of the API is either a gap or listed in `api-fields.yaml`, so that none is accepted and silently ignored. */
+/** Checks that each API field is either a known gap or listed in `api-fields.yaml`, so that no field is accepted and silently ignored. */
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { test } from 'node:test';
@@ -80,7 +80,7 @@ function wordsOf(place: string): ReadonlySet<string> {
   return found;
 }
 
-test('each field is a gap, or is listed with the component that acts on it', () => {
+test('each field is either a known gap or listed with the component that implements it', () => {
   const missing = settable.filter(({ type, name, id, isSpec }) => {
     if (isSpec || places.has(id)) return false;
     // If a gap covers one of two values, the other one is the default and needs no implementation.
@@ -113,7 +113,7 @@ test('each gap and each listed field exists, and no field is listed twice', () =
   );
 });
 
-test('the code of a component names each field that is listed for it', () => {
+test("each component's code mentions every field that is listed for it", () => {
   const unused = listed.filter(({ place, name }) => !NOT_PLACES.has(place) && !wordsOf(place).has(name));
   assert.deepEqual(
     unused.map(({ place, id }) => `${place}: ${id}`),
@@ -121,7 +121,7 @@ test('the code of a component names each field that is listed for it', () => {
   );
 });
 
-test('the code of a component names the values of its enums, except for one that is the fallback', () => {
+test("each component's code mentions every value of its enums, except for one fallback", () => {
   const unnamed = listed.flatMap(({ place, type, name, id }) => {
     if (NOT_PLACES.has(place)) return [];
     const [pkg = ''] = place.split('/');
@@ -155,7 +155,7 @@ test('a gap is removed once a component that could implement it reads the field'
   assert.deepEqual(stale, []);
 });
 
-test('a component sends each event that a gap names', () => {
+test('every event that a gap mentions is emitted by some component', () => {
   const components = COMPONENTS.map(wordsOf);
   const unknown = GAPS.filter(({ event, isEventOnly }) =>
     event === undefined ? isEventOnly : !components.some((code) => code.has(event)),

@@ -97,7 +97,7 @@ function checkInstallation(title: string, source: (folder: string) => Promise<st
       assert.equal((await admin.list(Node)).items.length, 1);
     });
 
-    test('crashtest crashes a correct operator, and finds no bug', async () => {
+    test('crashtest finds no bug in a correct operator', async () => {
       await writeFile(join(folder, 'operator.sh'), OPERATOR);
       const report = await kubelab('crashtest', '--json', '--workload', WORKLOAD, '--', 'sh', 'operator.sh');
       const { findings, trials } = JSON.parse(report) as { findings: unknown[]; trials: unknown[] };
@@ -119,7 +119,7 @@ assert.ok(!heading.includes('unreleased'), `CHANGELOG.md needs the heading "## $
 const url = `git+${pathToFileURL(ROOT).href}#${await git('rev-parse', 'HEAD')}`;
 
 checkInstallation('its archive', () => pack(ROOT), flags.driver);
-// The code is the same, so this installation can do without containers.
+// The code is the same, so this installation does not need to be tested with containers.
 checkInstallation(
   'its git URL under the oldest supported Node.js',
   async (folder) => {

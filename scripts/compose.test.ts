@@ -5,6 +5,6 @@ import { test } from 'node:test';
 import { composeTexts } from './compose-text.ts';
 
 for (const [name, text] of Object.entries(composeTexts()))
-  test(`${name} is what the lab plan says; node scripts/generate-compose.ts writes it anew`, () => {
+  test(`${name} matches the lab plan (regenerate it with node scripts/generate-compose.ts)`, () => {
     assert.equal(readFileSync(resolve(import.meta.dirname, '..', name), 'utf8'), text);
   });

@@ -15,7 +15,7 @@ const lessonLinks = globSync('lessons/**/*.md', { cwd: ROOT }).flatMap((page) =>
   })),
 );
 
-test('the documents show the code as it is today', () => {
+test('the code excerpts in the documents are up to date', () => {
   for (const path of documentPaths())
     assert.equal(read(path), woven(path, read(path), excerpts), `${path} is stale: run "npm run weave"`);
 });
@@ -26,7 +26,7 @@ test('every marked region is shown in a document or a lesson', () => {
   assert.deepEqual(new Set(excerpts.keys()), new Set([...shown, ...linked]));
 });
 
-test('every lesson links to code, and each link leads to its file and region', () => {
+test('every lesson links to code, and each link points to an existing file and region', () => {
   for (const index of globSync('lessons/*/index.json', { cwd: ROOT }))
     assert.ok(
       lessonLinks.some(({ page, path }) => dirname(page) === dirname(index) && path.startsWith('packages/')),
@@ -38,7 +38,7 @@ test('every lesson links to code, and each link leads to its file and region', (
   assert.deepEqual(broken, []);
 });
 
-test('the walk through the code has excerpts of 5 to 15 lines', () => {
+test('the excerpts in the code walkthrough have 5 to 15 lines', () => {
   const names = namesIn(read('docs/how-kubernetes-works.md'));
   assert.ok(names.length > 0);
   for (const name of names) {
@@ -47,7 +47,7 @@ test('the walk through the code has excerpts of 5 to 15 lines', () => {
   }
 });
 
-test('old code in a document is replaced, and a region that is gone is an error', () => {
+test('a stale excerpt is replaced, and a missing region is an error', () => {
   const document = 'Before.\n<!-- excerpt: sum -->\nold\n<!-- /excerpt -->\nAfter.';
   const sources = new Map([['sum', { path: 'packages/a/src/b.ts', code: 'return `$&${1 + 2}`;' }]]);
   assert.deepEqual(woven('docs/page.md', document, sources).split('\n'), [

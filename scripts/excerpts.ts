@@ -39,7 +39,7 @@ export function namesIn(document: string): string[] {
   return [...document.matchAll(PLACE)].map(([, name = '']) => name);
 }
 
-/** Returns the document with the present code in each of its places for an excerpt. */
+/** Returns the document with each excerpt replaced by the current code. */
 export function woven(path: string, document: string, excerpts: ReadonlyMap<string, Excerpt>): string {
   return document.replaceAll(PLACE, (_, name: string) => {
     const excerpt = excerpts.get(name);

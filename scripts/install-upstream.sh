@@ -1,6 +1,6 @@
 #!/bin/sh
-# Brings the programs of Kubernetes 1.34 (from conda-forge) and etcd 3.5 (from Debian 13) into .cache/upstream/bin, for "kubelab up
-# --upstream" and its tests. Nothing outside that folder is installed, and nothing is started.
+# Installs Kubernetes 1.34 (from conda-forge) and etcd 3.5 (from Debian 13) into .cache/upstream/bin, for "kubelab up --upstream" and its
+# tests. Nothing is installed outside that folder, and nothing is started.
 set -e
 cd "$(dirname "$0")/.."
 folder=$PWD/.cache/upstream

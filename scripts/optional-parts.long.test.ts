@@ -7,7 +7,7 @@ import { test } from 'node:test';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
-/** Takes a part away as docs/developing.md would have it added: its folder, and its lines in the list beside it. */
+/** Removes an optional part by deleting its folder and its lines in `parts.ts`, the reverse of what docs/developing.md describes. */
 function removePart(folder: string): void {
   const list = join(dirname(folder), 'parts.ts');
   const lines = readFileSync(list, 'utf8').split('\n');
@@ -21,7 +21,7 @@ function removePart(folder: string): void {
   rmSync(folder, { recursive: true });
 }
 
-test('the members compile without their optional parts', (t) => {
+test('the components compile without their optional parts', (t) => {
   const copy = mkdtempSync(join(tmpdir(), 'kubelab-optional-'));
   t.after(() => rmSync(copy, { recursive: true }));
   const isSource = (path: string) => !/\.test\.ts$|\/testing$/.test(path);

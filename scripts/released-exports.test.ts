@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-/** Each named entry of a package at commit 944ecd7, f39ed481 or bf6499fe, followed by indented lines with the values that it exported. */
+/** Lists each released entry point of a package, followed by indented lines with the values that it exported. */
 const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
 
 /** The simulator was never part of the npm package, and is now test code. */
@@ -13,7 +13,7 @@ const MOVED: Readonly<Record<string, string>> = {
 
 for (const block of released.trim().split(/\n(?=\S)/)) {
   const [entry = '', ...names] = block.split(/\s+/);
-  test(`${entry} exports what it has released`, async () => {
+  test(`${entry} still has all its released exports`, async () => {
     const exported = (await import(MOVED[entry] ?? entry)) as object;
     assert.deepEqual(
       names.filter((name) => !(name in exported)),

@@ -26,7 +26,7 @@ import {
 import { runProcess } from './test-runner/run-process.ts';
 import { Summary } from './test-runner/summary.ts';
 
-/** No test file takes longer on a machine with two cores, so one that has not ended by then has failed. */
+/** Time limits for one test file. No file needs longer than this on two cores. */
 const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
   unit: 5,
   smoke: 15,
@@ -54,7 +54,7 @@ async function runInOrder(lane: Lane, files: readonly string[]): Promise<void> {
   for (const file of files) await pipeline(report(lane, [file]), process.stdout, { end: false });
 }
 
-/** Prints the results of each process when it ends. One of the jobs starts only after `busy`, whose place it takes. */
+/** Prints the results of each process when it exits. `busy` counts as one of the jobs until it resolves. */
 async function runInParallel(
   lane: Lane,
   jobs: number,
@@ -103,7 +103,7 @@ if (wanted !== undefined && !isLane(wanted)) throw new Error(`unknown lane "${wa
 
 // Each process would otherwise strip the types of all its imports again.
 process.env.NODE_COMPILE_CACHE ??= join(ROOT, 'node_modules/.cache/kubelab');
-// The members' image is built once for all files that start an engine (tests/support/engine.ts).
+// The node image is built once for all files that start a Docker engine (tests/support/engine.ts).
 const images = mkdtempSync(join(tmpdir(), 'kubelab-images-'));
 process.env.KUBELAB_TEST_IMAGES = images;
 process.once('exit', () => rmSync(images, { recursive: true, force: true }));

@@ -79,7 +79,7 @@ async function takeLesson(lab: TestLab): Promise<void> {
   await take(page, 'lesson.png');
 }
 
-/** The recording is committed, so it links to its libraries, and must not tell of the machine on which it was made. */
+/** The recording is committed, so it links to its libraries instead of embedding them, and must not reveal details of this machine. */
 async function record(lab: TestLab): Promise<void> {
   const file = join(lab.home, 'run.html');
   await lab.ok(['record', file]);

@@ -13,7 +13,7 @@ import {
   unexplainedModuleState,
 } from './tidy/structure.ts';
 
-/** House rules that no linter knows: layers, the structure inside a package, pure cores, and invariants that are named in three places. */
+/** Project rules that no linter checks: layers, package structure, pure cores, and documented and tested invariants. */
 const ROOT = resolve(import.meta.dirname, '..');
 const PACKAGES = join(ROOT, 'packages');
 
@@ -104,7 +104,7 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('no files import each other in a circle, by types either', () => {
+  test('there are no import cycles, including type-only imports', () => {
     assert.deepEqual(circles(everything), []);
   });
 
@@ -112,11 +112,11 @@ suite('tidy', () => {
     assert.deepEqual(importsOfOptionalParts(everything), []);
   });
 
-  test("a member's main file only calls runComponent(member, argv), or says what concerns the process", () => {
+  test("a component's main file only calls runComponent(member, argv), unless a comment explains the exception", () => {
     assert.deepEqual(mainsThatDoMore(everything), []);
   });
 
-  test('a let at the top of a module has a comment that says why it belongs to the process or page', () => {
+  test('a top-level let has a comment that explains why the whole process or page shares it', () => {
     assert.deepEqual(unexplainedModuleState(everything), []);
   });
 
@@ -128,11 +128,11 @@ suite('tidy', () => {
     );
   });
 
-  test('no literal is spread', () => {
+  test('array and object literals are not spread directly', () => {
     assert.deepEqual(spreadsOfLiterals(everything), []);
   });
 
-  test('a package imports only what its package.json names', () => {
+  test('a package imports only the dependencies in its package.json', () => {
     const wrong = files.flatMap((file) => {
       const manifest = JSON.parse(readFileSync(join(PACKAGES, file.pkg, 'package.json'), 'utf8')) as {
         dependencies?: Record<string, string>;
@@ -168,7 +168,7 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('node:http comes from component-base, which spares each process the memory of its WebSocket', () => {
+  test("node:http is imported through component-base, which avoids loading Node's WebSocket into each process", () => {
     const wrong = sources
       .filter(({ text }) => /^import (?!type\b)[^;]*? from 'node:http';/m.test(text))
       .map(({ path }) => path);
@@ -182,7 +182,7 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('the real clock and chance are asked through component-base only', () => {
+  test('real time and randomness are accessed only through component-base', () => {
     const owners = /component-base\/src\/real-|packages\/(cli|lab|supervisor|images)\//;
     const wrong = sources
       .filter(
@@ -201,7 +201,7 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('tests of properties draw the same cases in every run', () => {
+  test('property tests use a fixed seed', () => {
     const wrong = files
       .filter(
         ({ text }) => text.includes("from 'fast-check'") && !text.includes('fc.configureGlobal({ seed:'),
@@ -210,12 +210,12 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('nothing is left for later in a comment', () => {
+  test('comments contain no to-do markers', () => {
     const wrong = files.filter(({ text }) => /\b(TODO|FIXME|XXX)\b/.test(text)).map(({ path }) => path);
     assert.deepEqual(wrong, []);
   });
 
-  test('an invariant that a README names stands in the code and in the title of a test', () => {
+  test('every invariant in a README also appears in the code and in a test title', () => {
     // Names of standards that have the same form as ids of invariants.
     const standards = /^(UTF|SHA|CRC|HTTP|RFC|ISO|AES|ED)-/;
     const wrong: string[] = [];
@@ -242,9 +242,9 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('the feature gates that are said to have an effect are those that the code asks for', () => {
-    // A gate is asked for by a call, by the field `feature`, as a key of a table in a file that uses the type `Feature`,
-    // or as a key of the `gatedFields` of a kind.
+  test('exactly the feature gates that are documented as having an effect are checked in the code', () => {
+    // Code checks a gate with a call, with a `feature` field, with a table key in a file that uses the type `Feature`, or with a key in the
+    // `gatedFields` of a kind.
     const asked = sources
       .filter(({ pkg }) => pkg !== 'component-base')
       .flatMap(({ text }) => [
@@ -259,7 +259,7 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('links in documents lead somewhere', () => {
+  test('documents have no broken links', () => {
     const documents = [
       'README.md',
       'CONTRIBUTING.md',

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { installedKubectls, TestLab } from './support/lab.ts';
 
-/** Moves a lab's content: its objects to another cluster, or the whole lab to another machine. */
+/** Tests moving a lab's objects to another cluster, and a whole lab to another machine. */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
 const SMALL = ['--driver', 'hollow', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 
@@ -52,7 +52,7 @@ interface Item {
   readonly data?: unknown;
 }
 
-suite('what a lab holds is taken along', {
+suite('export and backup', {
   timeout: 300_000,
   skip: kubectl === undefined ? 'no kubectl is installed' : false,
 }, () => {
@@ -100,7 +100,7 @@ suite('what a lab holds is taken along', {
     await second.kubectlOk(rollout);
   });
 
-  test('a backup restored under another name is the same lab, beside the first', async () => {
+  test('a backup restored under another name gives an identical lab next to the original', async () => {
     const volume = 'data/shared-volumes/pvc-1';
     await mkdir(join(first.folder, volume), { recursive: true });
     await writeFile(join(first.folder, volume, 'notes'), 'kept');
@@ -121,7 +121,7 @@ suite('what a lab holds is taken along', {
     await second.kubectlOk(rollout);
   });
 
-  test('a file that is damaged or something else is refused, and leaves nothing behind', async () => {
+  test('a damaged or unrelated file is rejected, and leaves nothing behind', async () => {
     const whole = await readFile(join(first.home, 'lab.backup'));
     const cut = join(first.home, 'cut.backup');
     await writeFile(cut, whole.subarray(0, whole.length - 1000));

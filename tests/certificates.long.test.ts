@@ -15,7 +15,7 @@ async function age({ folder }: TestLab, days: number): Promise<void> {
   await ensureLabPki(folder, labPkiPlan(plan), Date.now() - days * 86_400_000);
 }
 
-test('up and start renew old certificates, and two downs at once succeed', {
+test('up and start renew old certificates, and two concurrent downs both succeed', {
   timeout: 300_000,
 }, async (t) => {
   const lab = new TestLab('renewal');

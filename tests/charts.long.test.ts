@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { execute, must, type Outcome, ROOT, TestLab } from './support/lab.ts';
 
-/** Runs the life of a release by the real Helm, on a lab without containers. */
+/** Takes a release through its life cycle with the real Helm, on a lab without containers. */
 
 const helmPath = [
   join(ROOT, '.cache/helm/helm'),
@@ -101,7 +101,7 @@ interface Revision {
   readonly status: string;
 }
 
-suite('charts', { timeout: 900_000, skip: helmPath === undefined && 'there is no helm here' }, () => {
+suite('charts', { timeout: 900_000, skip: helmPath === undefined && 'helm is not installed' }, () => {
   const lab = new TestLab('charts');
   const chart = join(lab.home, 'greeter');
 
@@ -152,7 +152,7 @@ suite('charts', { timeout: 900_000, skip: helmPath === undefined && 'there is no
     );
   });
 
-  test('a release goes back to its first revision, and away', async () => {
+  test('a release is rolled back to its first revision, and then uninstalled', async () => {
     await helmOk('rollback', 'hi', '1', ...waiting);
     assert.equal(await replicas(), '1 1');
     await helmOk('uninstall', 'hi', ...waiting);

@@ -2,8 +2,8 @@ import { after, before, suite, test } from 'node:test';
 import { Operator, testDeploymentTools } from './support/clients.ts';
 import { TestLab } from './support/lab.ts';
 
-/** Runs common client programs, each for its main purpose, on a lab without containers. */
-suite('programs that people have', { timeout: 900_000 }, () => {
+/** Runs common client programs against a lab without containers. */
+suite('common client programs', { timeout: 900_000 }, () => {
   const lab = new TestLab('clients');
   const operator = new Operator(lab);
 
@@ -15,7 +15,7 @@ suite('programs that people have', { timeout: 900_000 }, () => {
     await lab.remove();
   });
 
-  test('an operator in JavaScript goes on when an API server or its own leader is killed', async () => {
+  test('a JavaScript operator keeps working when an API server or its own leader is killed', async () => {
     await operator.start();
     await operator.reconciles('first');
     await operator.survivesEachApiServer();

@@ -12,7 +12,7 @@ const busybox = findBusybox();
 const PLUGIN_IMAGE = 'kubelab-test/cni:1';
 const WAIT_MS = 90_000;
 
-/** Does what kindnet does. `NETWORKS` has a word `name,podCIDR,address` for each node. */
+/** Works like kindnet. `NETWORKS` has one `name,podCIDR,address` entry for each node. */
 const INSTALL = `#!/bin/busybox sh
 set -e
 for plugin in ptp host-local portmap; do
@@ -83,7 +83,7 @@ spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
 function unavailable(): string | false {
   if (process.getuid?.() !== 0) return 'nodes in namespaces need root';
   if (!existsSync('/usr/bin/apt-get')) return "the plugins come from Debian's package";
-  return busybox === undefined ? 'there is no static busybox' : false;
+  return busybox === undefined ? 'no static busybox is installed' : false;
 }
 
 suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_000 }, () => {
@@ -108,7 +108,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     await eventually('the pods reach each other', check, WAIT_MS, 500);
   }
 
-  test('up succeeds with NotReady nodes, and says what to do', async () => {
+  test('up succeeds with NotReady nodes, and explains the next step', async () => {
     const size = ['--etcd', '1', '--apiservers', '1', '--nodes', '2', '--timings', 'light'];
     const said = await lab.ok(['up', '--driver', 'netns', '--yes', '--cni', 'none', ...size], {
       timeoutMs: 240_000,
@@ -153,7 +153,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
       assert.match((await lab.kubelab(['why', 'pod/web-2'])).stdout, /Install a CNI plugin/);
       return true;
     };
-    await eventually('both pods say what they wait for', check, WAIT_MS, 500);
+    await eventually('both pods report what they are waiting for', check, WAIT_MS, 500);
   });
 
   test('with the plugin, pods reach each other, a Service and a host port', async () => {

@@ -27,14 +27,14 @@ import { checkReset } from './support/reset-steps.ts';
 import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Runs `docker compose up` once, in a fresh clone with the line ends of Windows. Compose builds the image there, with BuildKit. */
+/** Runs `docker compose up` in a fresh clone with Windows line endings. Compose builds the image there with BuildKit. */
 const PROJECT = ownName('kubelabtest');
-/** The store's ports in the file, which cannot look for free ones. */
+/** The etcd ports in the Compose file, which are fixed. */
 const STORE_PORTS = [12_379, 12_380, 12_381];
 const kubectlPath = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 
-/** `COMPOSE="docker compose"` chooses another program than the first one that is found. */
+/** Set `COMPOSE="docker compose"` to use a specific program instead of the first one found. */
 async function findCompose(): Promise<readonly string[] | undefined> {
   const given = process.env.COMPOSE?.split(' ');
   for (const words of given === undefined ? [['docker', 'compose'], ['docker-compose']] : [given]) {
@@ -146,14 +146,14 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await rm(folder, { recursive: true, force: true });
   });
 
-  prerequisite('up brings three nodes that the kubeconfig in ./lab reaches', async (t) => {
+  prerequisite('up starts three nodes, which are reachable with the kubeconfig in ./lab', async (t) => {
     const startMs = performance.now();
     await composed('up', '-d');
     await nodesReady(3);
     seconds(t, `${compose?.join(' ')} up to nodes Ready`, startMs);
   });
 
-  test("the service kubectl reaches the lab, and reads files of the project's folder", async () => {
+  test('the kubectl service reaches the lab, and reads files in the project folder', async () => {
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'by-compose' } };
     await writeFile(join(folder, 'map.json'), JSON.stringify(map));
     assert.match(
@@ -162,7 +162,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     );
   });
 
-  prerequisite("a deployment runs on an image of the host's engine", async (t) => {
+  prerequisite("a Deployment runs an image from the host's Docker engine", async (t) => {
     const startMs = performance.now();
     await kubectl('create', 'deployment', 'web', `--image=${TEST_IMAGE}`, '--replicas=3');
     await readyPods(3, 60_000);
@@ -170,7 +170,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   });
 
   let balancerIp = '';
-  /** The answer of the pod that is reached there, or undefined. */
+  /** The response of the pod at this address, or undefined. */
   const answer = (address: string, host = address) =>
     new Promise<string | undefined>((done) => {
       const asked = get(`http://${address}/cgi-bin/who`, { headers: { host }, timeout: 2000 }, (response) => {
@@ -190,7 +190,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   };
 
   prerequisite(
-    'a Service has an address that answers on this machine, and so do an Ingress, ClusterIPs and pods',
+    'a LoadBalancer Service, an Ingress, ClusterIPs and pods are reachable from the host',
     async (t) => {
       await kubectl('expose', 'deployment', 'web', '--port=80', '--target-port=8080', '--type=LoadBalancer');
       await kubectl('create', 'ingress', 'web', '--rule=shop.kubelab.localhost/*=web:80');
@@ -219,7 +219,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
       );
       const clusterIp = await kubectl(...service, 'jsonpath={.spec.clusterIP}');
       const [pod] = await list<Pod>('pods');
-      // Another lab on this machine may have the same networks, and then the first one is reached.
+      // Another lab on this machine may use the same subnets, in which case the routes lead to the first lab.
       if (!(await run('ip', ['route', 'get', clusterIp])).includes(bridge))
         return t.diagnostic('ClusterIPs lead to another lab of this machine');
       assert.match((await answer(clusterIp)) ?? '', /^web-/);
@@ -227,14 +227,14 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     },
   );
 
-  test("the dashboard's log holds its address, and it acts on this project's containers", async () => {
+  test("the dashboard logs its address, and controls this project's containers", async () => {
     const log = await composed('logs', '--no-color', 'dashboard-1');
     const url = /http:\/\/127\.0\.0\.1:\d+\/\?key=[\w.-]+/.exec(log)?.[0] ?? '';
     assert.ok(url.startsWith(`http://127.0.0.1:${pagePort}/`), log);
     await checkControl(url, 'scheduler-1');
   });
 
-  test("commands in the project's folder find this lab, with its project's name and its ports", async () => {
+  test('commands in the project folder find this lab, including its project name and ports', async () => {
     assert.match(
       await kubelab('labs'),
       new RegExp(`^lab +compose +running +3 +https://127.0.0.1:${apiPort}$`, 'm'),
@@ -270,7 +270,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     assert.match(await kubelab('labs'), /compose +running/);
   });
 
-  test('commands that would remove or copy parts of this lab name another way, and change no file', async () => {
+  test('commands that would remove or copy parts of this lab suggest an alternative, and change no files', async () => {
     const refusals = [
       [['down'], `"docker compose -p ${PROJECT} down"`],
       [['remove', 'node-3'], 'kubelab stop node-3"'],
@@ -284,7 +284,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     assert.deepEqual(readdirSync(join(folder, 'lab')).toSorted(), ['images', 'kubeconfig', 'members', 'pki']);
   });
 
-  test('a killed node container heals, and comes back', async (t) => {
+  test('the pods of a killed node container are replaced, and the node can be restarted', async (t) => {
     const startMs = performance.now();
     await composed('kill', 'node-2');
     await eventually(
@@ -301,7 +301,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   });
 
   longTest(
-    "the demo outlives docker kill of its counter's node, as Compose's own kubectl shows",
+    "the demo survives docker kill of its counter's node, and Compose's kubectl shows the node as NotReady",
     async (t) => {
       const victim = /the counter on (node-\d)/.exec(await kubelab('demo'))?.[1] ?? '';
       const demoPods = async () =>

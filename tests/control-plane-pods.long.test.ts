@@ -34,7 +34,7 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
       500,
     );
 
-  test('have the role and the taint, and only members run there', async () => {
+  test('have the control-plane role and taint, and run only control plane components', async () => {
     const taints = 'jsonpath={range .items[*]}{.metadata.name} {.spec.taints[*].effect}{"\\n"}{end}';
     const role = 'node-role.kubernetes.io/control-plane';
     const planes = await lab.kubectlOk(['get', 'nodes', '-l', role, '-o', taints]);
@@ -48,7 +48,7 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
       assert.ok(names.includes(name), `${name} of ${names.join(' ')}`);
   });
 
-  test('take their members with them when they die, and the cluster goes on', async () => {
+  test('take their components down with them when they die, and the cluster keeps working', async () => {
     await lab.ok(['kill', 'node-1']);
     const { members } = await lab.status();
     for (const name of ['etcd-1', 'apiserver-1'])

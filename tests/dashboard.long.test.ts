@@ -9,12 +9,12 @@ import { crowd } from './support/crowd.ts';
 import { TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 
-/** Uses the page as people do, in a real browser with hollow nodes. Tests that need containers are in `smoke.test.ts`. */
+/** Tests the dashboard in a real browser, with hollow nodes. Tests that need containers are in `smoke.test.ts`. */
 const browserPath = findBrowser();
 const WAIT_MS = 60_000;
 const PHONE = { width: 390, height: 844 };
 
-suite('the dashboard at length', {
+suite('the dashboard', {
   skip: browserPath === undefined ? 'no Chromium on PATH' : false,
   timeout: 30 * 60_000,
 }, () => {
@@ -73,7 +73,7 @@ suite('the dashboard at length', {
     assert.equal(seen.size, 3, 'discovery, the object and its YAML');
   });
 
-  test('by keyboard alone a node is cordoned, drained and opened again', async () => {
+  test('a node can be cordoned, drained and uncordoned with the keyboard alone', async () => {
     const choose = async (entry: string) => {
       await page.getByLabel('More actions for node-1').focus();
       await page.keyboard.press('Enter');
@@ -90,11 +90,11 @@ suite('the dashboard at length', {
     await choose('Drain');
     await see('text=node-1 is drained');
     await soon(
-      'its pods are elsewhere',
+      'its pods have moved to another node',
       async () => (await podsOn('node-1')) === 0 && (await podsOn('node-2')) === 4,
     );
     await choose('Uncordon');
-    await soon('it takes pods again', async () => {
+    await soon('the node is schedulable again', async () => {
       const node = await lab.json<Node>(['get', 'node', 'node-1']);
       return node.spec.unschedulable !== true;
     });
@@ -103,10 +103,10 @@ suite('the dashboard at length', {
   test('a Deployment is scaled, restarted, rolled back and deleted', async () => {
     await go('#/objects/apps/v1/deployments/default/web');
     await page.getByLabel('Scale up').click();
-    await soon('five are wanted', async () => (await web()).spec.replicas === 5);
+    await soon('the Deployment has five desired replicas', async () => (await web()).spec.replicas === 5);
     await page.click('text=Restart');
     await soon(
-      'the template says when',
+      'the template has the restart annotation',
       async () => (await web()).spec.template.metadata.annotations !== undefined,
     );
     await lab.kubectlOk(['set', 'image', 'deployment/web', 'web=web:2']);
@@ -114,12 +114,12 @@ suite('the dashboard at length', {
       const { items } = await lab.json<{ items: unknown[] }>(['get', 'replicasets']);
       return items.length === 3;
     });
-    // The page learns the new revision when it reads the Deployment again.
+    // The dashboard sees the new revision when it reloads the Deployment.
     await delay(3000);
     await page.click('text=Roll back');
     await page.click('text=Roll back to');
     await page.locator('.menu-list button').first().click();
-    await soon('the image is the first again', async () => {
+    await soon('the image is rolled back', async () => {
       const { spec } = await web();
       return spec.template.spec.containers[0]?.image === 'web:1';
     });
@@ -130,13 +130,13 @@ suite('the dashboard at length', {
     await soon('it is gone', async () => (await lab.kubectl(['get', 'deployment', 'gone'])).code !== 0);
   });
 
-  test("users' text stays text, and no view is wider than a phone", async () => {
+  test('user-provided text is escaped, and every view fits a phone screen', async () => {
     const markup = '<img src=x onerror="document.title=1"><b>bold</b>\u0007\u202e';
     const data = { markup, long: 'x'.repeat(200_000) };
     const annotations = { note: markup.repeat(20) };
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'hostile', annotations }, data };
     await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(map) });
-    // Its pods wait for a node, so the board shows their whole names.
+    // Its pods are unscheduled, so the board shows their full names.
     const long = `a-workload-${'with-a-long-name-'.repeat(3)}x`;
     await lab.kubectlOk(['create', 'deployment', long, '--image=web:1', '--replicas=0']);
     await lab.kubectlOk(['set', 'resources', `deployment/${long}`, '--requests=cpu=64']);
@@ -170,7 +170,7 @@ suite('the dashboard at length', {
     }
   });
 
-  test('a pasted token has its own rights, and what it may not do is told', async () => {
+  test('a pasted token is used with its own permissions, and forbidden requests show an error', async () => {
     await lab.kubectlOk(['create', 'serviceaccount', 'reader']);
     const role = ['create', 'rolebinding', 'reader', '--clusterrole=view', '--serviceaccount=default:reader'];
     await lab.kubectlOk(role);
@@ -195,7 +195,7 @@ suite('the dashboard at length', {
     await see('[data-node=node-1]');
   });
 
-  test('a fault that nobody can heal is told soon, on the command line and on the page', async () => {
+  test('the command line and the dashboard promptly report a fault that the cluster cannot recover from', async () => {
     await go('#/board');
     const text = await lab.ok(['kill', 'scheduler-1', '--watch']);
     assert.match(text, /New leader elected: not yet\nThere is no other scheduler/);
@@ -204,7 +204,7 @@ suite('the dashboard at length', {
     await see('.watch[data-over=true]');
   });
 
-  test('an API server that is away, a stopped lab and a lost key are told in sentences', async () => {
+  test('an unreachable API server, a stopped lab and a missing access key each show a clear message', async () => {
     await go('#/board');
     await lab.ok(['kill', 'apiserver-1']);
     await see('text=/No API server is responding/');
@@ -225,12 +225,12 @@ suite('the dashboard at length', {
     assert.deepEqual(problems, []);
   });
 
-  test('100 nodes with 2,000 pods stay smooth, at 5 % of a core for the dashboard', async (t) => {
+  test('the dashboard stays smooth with 100 nodes and 2,000 pods, and uses at most 5 % of a core', async (t) => {
     // The controller manager would notice that these nodes have no Leases.
     await lab.ok(['kill', 'controller-manager-1']);
     const all = await crowd(lab.kubeconfig, 100, 2000);
     await go('#/board');
-    await soon('the board has them all', async () => (await page.locator('.node .cell').count()) >= 2000);
+    await soon('the board shows all pods', async () => (await page.locator('.node .cell').count()) >= 2000);
     const pid = (await lab.status()).members.find(({ name }) => name === 'dashboard-1')?.pid ?? 0;
     const calm = all.stir(10);
     const [cpuBefore, startMs] = [cpuMs(pid), performance.now()];

@@ -48,10 +48,10 @@ spec:
 
 function unavailable(): string | false {
   if (process.getuid?.() !== 0) return 'nodes in namespaces need root';
-  return busybox === undefined ? 'there is no static busybox' : false;
+  return busybox === undefined ? 'no static busybox is installed' : false;
 }
 
-suite('a driver of dynamic resources', { skip: unavailable(), timeout: 600_000 }, () => {
+suite('a dynamic resource allocation driver', { skip: unavailable(), timeout: 600_000 }, () => {
   const lab = new TestLab('devices');
   const driver = new GpuDriver({ name: DRIVER, pool: 'node-1', device: 'only' });
   after(async () => {
@@ -59,7 +59,7 @@ suite('a driver of dynamic resources', { skip: unavailable(), timeout: 600_000 }
     await lab.remove();
   });
 
-  test('its device goes from pod to pod, also by taints', async () => {
+  test('a device taint evicts the pod, and the next pod gets the device once the taint is removed', async () => {
     const few = ['--etcd', '1', '--apiservers', '1', '--nodes', '1'];
     await lab.ok(['up', '--driver', 'netns', '--yes', ...few], { timeoutMs: 240_000 });
     const archive = join(lab.home, 'web.tar');
@@ -74,7 +74,7 @@ suite('a driver of dynamic resources', { skip: unavailable(), timeout: 600_000 }
     await isReady('claiming');
     assert.equal(driver.prepared.size, 1);
     const path = '{.status.containerStatuses[0].allocatedResourcesStatus}';
-    await eventually('the pod tells that its device is healthy', async () => {
+    await eventually("the pod's status shows a healthy device", async () => {
       const text = await lab.kubectlOk(['get', 'pod', 'claiming', '-o', `jsonpath=${path}`]);
       return text.includes('"Healthy"');
     });

@@ -10,7 +10,7 @@ import type { Pod } from './support/objects.ts';
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const SMALL = ['--driver', 'docker', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 
-suite('a control plane of pods in containers', {
+suite('a static-pod control plane on the docker driver', {
   skip: kubectl === undefined ? 'no kubectl is installed' : await reserveEngine(),
   timeout: 900_000,
 }, () => {
@@ -27,7 +27,7 @@ suite('a control plane of pods in containers', {
   const stateOf = async (member: string) =>
     (await lab.status()).members.find(({ name }) => name === member)?.state;
 
-  test('members are static pods of a node, and one whose manifest is moved away ends', async () => {
+  test('components are static pods of a node, and one stops when its manifest is moved away', async () => {
     await lab.ok(['up', ...SMALL, '--control-plane', 'pods'], { timeoutMs: 400_000 });
     const { items } = await lab.json<{ items: Pod[] }>(['get', 'pods', '-n', 'kube-system']);
     const hosted = items
@@ -46,7 +46,7 @@ suite('a control plane of pods in containers', {
     await eventually('it runs', async () => (await stateOf('scheduler-1')) === 'running', 60_000);
   });
 
-  test('a backup restored after "down" is the same lab', async () => {
+  test('a backup restored after "down" gives the same lab', async () => {
     await lab.kubectlOk(['create', 'configmap', 'kept', '--from-literal=a=b']);
     const file = join(lab.home, 'lab.backup');
     await lab.ok(['backup', file], { timeoutMs: 120_000 });

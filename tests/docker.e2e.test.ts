@@ -13,7 +13,7 @@ import { checkReset } from './support/reset-steps.ts';
 import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** A small lab of the `docker` driver: members are containers, and nodes have engines of their own inside. */
+/** Tests a small lab with the `docker` driver: each component is a container, and each node runs its own engine. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 
@@ -71,7 +71,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     await stopEngine();
   });
 
-  prerequisite('kubelab up builds the image and starts a container for each member', async (t) => {
+  prerequisite('kubelab up builds the image and starts a container for each component', async (t) => {
     const words = ['up', '--driver', 'docker', '--nodes', '2', '--apiservers', '1'];
     const buildMs = performance.now();
     t.diagnostic(await lab.ok(words, { timeoutMs: 300_000 }));
@@ -88,7 +88,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
   });
 
   prerequisite(
-    'a deployment runs in the engines of the nodes and is reached by address and by name',
+    "a Deployment runs in the nodes' engines, and is reachable by address and by name",
     async (t) => {
       const archive = join(lab.home, 'web.tar');
       await writeTestImage(archive, busybox ?? '');
@@ -141,7 +141,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     );
   });
 
-  test('the demo answers without a registry, and kubelab kubectl works without an installed kubectl', async () => {
+  test('the demo works without a registry, and kubelab kubectl works without an installed kubectl', async () => {
     assert.match(
       await lab.ok(['demo']),
       /the frontend on node-1, node-2,[^]*http:\/\/demo\.kubelab\.localhost:\d+\//,
@@ -150,7 +150,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     await lab.ok(['demo', '--remove']);
   });
 
-  test('members are pods in kube-system, whose logs kubectl shows', async () => {
+  test('components appear as pods in kube-system, and kubectl shows their logs', async () => {
     const names = async () =>
       (await lab.json<{ items: Pod[] }>(['get', 'pods', '-n', 'kube-system'])).items.map(
         ({ metadata }) => metadata.name,
@@ -163,12 +163,12 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     assert.doesNotMatch(ofNode, /"component":"kubelet"/);
   });
 
-  test('the dashboard acts on members through the image server', async () => {
+  test('the dashboard controls components through the image server', async () => {
     const address = (await lab.ok(['open', '--no-browser'])).trim();
     await checkControl(address, 'controller-manager-1');
   });
 
-  test("a recording has the pods, their logs and the members', and the faults that the page has caused", async () => {
+  test('a recording contains the pods, the logs of pods and components, and the faults injected from the dashboard', async () => {
     const recording = await recordLab(lab);
     const [pod] = namesIn(recording, '/api/v1/namespaces/default/pods');
     for (const name of [`default/${pod}/`, 'etcd-1'])
@@ -187,34 +187,31 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
       ),
   );
 
-  test('a paused member stands still until it is resumed', async () => {
+  test('a component can be paused and resumed', async () => {
     await lab.ok(['pause', 'scheduler-1']);
     assert.equal(await stateOf('scheduler-1'), 'paused');
     await lab.ok(['resume', 'scheduler-1']);
     assert.equal(await stateOf('scheduler-1'), 'running');
   });
 
-  longTest(
-    'a member that crashes is started again by the engine, one that was killed stays down',
-    async () => {
-      const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
-      const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
-      const before = await startedAt();
-      await execute('docker', crash);
-      await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
-      await lab.ok(['kill', 'scheduler-1']);
-      assert.equal(await stateOf('scheduler-1'), 'down');
-      await lab.ok(['start', 'scheduler-1']);
-      assert.equal(await stateOf('scheduler-1'), 'running');
-      await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
-      await readyPods(4);
-    },
-  );
+  longTest('Docker restarts a component that crashes, but one that was killed stays down', async () => {
+    const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
+    const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
+    const before = await startedAt();
+    await execute('docker', crash);
+    await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
+    await lab.ok(['kill', 'scheduler-1']);
+    assert.equal(await stateOf('scheduler-1'), 'down');
+    await lab.ok(['start', 'scheduler-1']);
+    assert.equal(await stateOf('scheduler-1'), 'running');
+    await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
+    await readyPods(4);
+  });
 
   // This does not directly follow the test that kills the controller manager, because a new leader waits until it has seen the nodes'
   // heartbeats itself.
   longTest(
-    'a node that is cut off goes silent and is shown so, also when it is started anew, until it is reconnected',
+    'a node that is cut off becomes NotReady, and stays cut off across a restart until it is reconnected',
     async () => {
       const isCut = async () =>
         (await lab.status()).members.find(({ name }) => name === 'node-2')?.isCut === true;
@@ -240,7 +237,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     },
   );
 
-  prerequisite('docker kill of a node moves its pods, and start brings it back clean', async (t) => {
+  prerequisite('docker kill of a node moves its pods, and start makes it Ready again', async (t) => {
     const startMs = performance.now();
     await docker('kill', `${lab.name}-node-2`);
     await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), NOT_READY_MS_MAX, 100);
@@ -254,13 +251,13 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     seconds(t, 'node back', backMs);
   });
 
-  longTest('up makes good what was removed by hand', async () => {
+  longTest('up recreates containers that were removed by hand', async () => {
     await docker('rm', '--force', `${lab.name}-lb-1`, `${lab.name}-controller-manager-1`);
     await lab.ok(['up', '--nodes', '2', '--apiservers', '1'], { timeoutMs: 240_000 });
     assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
   });
 
-  longTest('a node can be cut off and reconnected while it is frozen or dead', async () => {
+  longTest('a node can be cut off and reconnected while it is paused or killed', async () => {
     const hasRules = async () =>
       (await docker('exec', `${lab.name}-node-2`, 'nft', 'list', 'tables')).includes('kubelab_cut');
     for (const [fault, mend] of [
@@ -292,7 +289,10 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     const after = await readyPods(4);
     seconds(t, 'whole lab back', startMs);
     await docker('rm', '--force', ...squatters.map((id) => id.trim()));
-    assert.ok(!(await addresses()).every((address, i) => address === before[i]), 'addresses are others');
+    assert.ok(
+      !(await addresses()).every((address, i) => address === before[i]),
+      'the addresses have changed',
+    );
     assert.deepEqual(new Set(after.map(({ metadata }) => metadata.uid)), pods);
     const [from] = after;
     const to = after.find(({ spec }) => spec.nodeName !== from?.spec.nodeName) ?? from;

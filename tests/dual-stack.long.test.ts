@@ -16,7 +16,7 @@ function unavailable(): string | false {
   return busybox === undefined ? 'no static busybox is installed' : false;
 }
 
-/** The test image listens on IPv4 alone by itself. */
+/** By default, the test image listens only on IPv4. */
 const SERVE = 'trap "exit 0" TERM; httpd -f -p "[::]:8080" -h /www & wait';
 const manifest = (ipFamilyPolicy: string) => `
 apiVersion: apps/v1
@@ -63,7 +63,7 @@ for (const { driver, family, policy, addresses } of cases) {
       await stopEngine();
     });
 
-    test('pods reach a Service by each of its addresses, and DNS tells them', async () => {
+    test('pods reach a Service at each of its addresses, and DNS returns all of them', async () => {
       const few = ['--nodes', '2', '--etcd', '1', '--apiservers', '1'];
       await lab.ok(['up', '--driver', driver, '--ip-family', family, ...few], { timeoutMs: 400_000 });
       const archive = join(lab.home, 'web.tar');
@@ -82,7 +82,7 @@ for (const { driver, family, policy, addresses } of cases) {
         assert.match(podIps[index] ?? '', addresses[index] ?? /never/);
         assert.ok(names.includes(address), names);
         const ask = `printf 'GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n' | nc -w 3 ${address} 80 | tail -1`;
-        // Both endpoints, so one of them on the other node.
+        // Both endpoints must respond, so one response comes from the other node.
         const isComplete = async () => {
           const answers = await inPod(`for i in $(seq 20); do ${ask}; done`);
           return new Set(answers.match(/^web-\S+/gm)).size === 2;

@@ -39,7 +39,7 @@ const assetsFor = async (...words: string[]) =>
   must('kubelab envtest', await kubelabEnvtest(...words)).trimEnd();
 const plain = await assetsFor();
 
-/** Refuses everything at `/refuse`, and redirects other paths as Go's server does. Returns the configuration that envtest would write. */
+/** Rejects everything at `/refuse`, and redirects other paths like Go's server. Returns the configuration that envtest would write. */
 async function refusingWebhook(t: TestContext) {
   const { cert, key } = await servingCertificate();
   const server = createServer({ cert, key }, (request, response) => {
@@ -54,7 +54,7 @@ async function refusingWebhook(t: TestContext) {
   const port = await freePort();
   await once(server.listen(port, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
-  // envtest puts a slash before a path that has one, and gives the server's own certificate as the authority.
+  // envtest adds a second leading slash to the path, and passes the server's own certificate as the CA.
   const clientConfig = { url: `https://127.0.0.1:${port}//refuse`, caBundle: btoa(cert) };
   const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }];
   return {
@@ -99,7 +99,7 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
   test('two control planes run side by side, with the users, tokens and webhooks of envtest', async (t) => {
     const [one, other] = await Promise.all([
       startEnvtest(t, plain),
-      // Public suites pass these flags of their own.
+      // Open-source test suites pass these additional flags.
       startEnvtest(t, plain, {
         etcd: ['--listen-peer-urls=http://localhost:0'],
         apiserver: [
@@ -146,7 +146,7 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     ]);
   });
 
-  test('with --controllers Deployments run, garbage is collected and namespaces end', async (t) => {
+  test('with --controllers, Deployments run, garbage is collected and namespaces are deleted', async (t) => {
     const { admin, folder, stop } = await startEnvtest(t, await assetsFor('--controllers', '--nodes', '2'));
     // A test can use the nodes as soon as the API server is healthy.
     const nodes = (await admin.list(Node)).items;
@@ -185,7 +185,7 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     await admin.delete(Namespace, { name: 'shop' });
     const hasEnded = async () =>
       (await admin.list(Namespace)).items.every(({ metadata }) => metadata.name !== 'shop');
-    await eventually('the namespace has ended', hasEnded, SETTLE_MS);
+    await eventually('the namespace is deleted', hasEnded, SETTLE_MS);
 
     assert.deepEqual(await stop(), [0, 0]);
     assert.deepEqual(
@@ -194,7 +194,7 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     );
   });
 
-  test("the folder has the machine's kubectl, and is the same for the same flags", async () => {
+  test("the assets folder contains the machine's kubectl, and is reused for the same flags", async () => {
     assert.equal(
       must('kubectl', await execute(join(plain, 'kubectl'), ['this machine'])),
       'the kubectl of this machine\n',

@@ -36,7 +36,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   const state = async (member: string) =>
     (await lab.status()).members.find(({ name }) => name === member)?.state;
 
-  test('wrong words exit with 2 and a hint', async () => {
+  test('invalid arguments exit with code 2 and a hint', async () => {
     const cases: readonly (readonly [readonly string[], RegExp])[] = [
       [['upp'], /did you mean "up"\?/],
       [['up', '--nods', '3'], /unknown flag: --nods[\s\S]*did you mean --nodes\?/],
@@ -54,7 +54,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     }
   });
 
-  test('every process explains its flags', async () => {
+  test('every component prints help for its flags', async () => {
     for (const component of [
       'etcd-lite',
       'apiserver',
@@ -71,7 +71,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     }
   });
 
-  prerequisite('up brings it up, with the API also on a port without credentials', async (t) => {
+  prerequisite('up starts the lab, and also serves the API on an insecure port', async (t) => {
     const startMs = performance.now();
     await lab.ok(['up', '--driver', 'hollow', '--insecure-port', String(port), ...shape]);
     t.diagnostic(`lab ready: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
@@ -85,7 +85,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     assert.equal(page.status, 403);
   });
 
-  labTest("export-logs writes over an earlier export, and over no file of the user's", async () => {
+  labTest("export-logs overwrites an earlier export, but never the user's own files", async () => {
     const folder = join(lab.home, 'logs');
     const own = join(folder, 'pods.json');
     await mkdir(folder);
@@ -114,10 +114,10 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     () => checkInstalledKubectl(lab),
   );
 
-  test('kubelab kubectl fetches kubectl where there is none', () => checkFetchedKubectl(lab));
+  test('kubelab kubectl downloads kubectl if none is installed', () => checkFetchedKubectl(lab));
 
   labTest(
-    'the demo says what hollow nodes cannot show, sets back what was changed, and goes without a trace',
+    'the demo explains the limits of hollow nodes, reverts changes, and can be removed completely',
     {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
     },
@@ -135,7 +135,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   );
 
   prerequisite(
-    'pods run, hollow',
+    'pods run on hollow nodes',
     { skip: kubectl === undefined ? 'no kubectl is installed' : false },
     async () => {
       await lab.kubectlOk(['create', 'deployment', 'web', '--image=nothing:1', '--replicas=6']);
@@ -177,7 +177,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   if (!isThorough) testClientLibraries(lab);
 
   longTest(
-    'an operator in JavaScript goes on when each API server is killed in turn',
+    'a JavaScript operator keeps working when each API server is killed in turn',
     {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
     },
@@ -186,7 +186,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       t.after(() => operator.stop());
       await operator.start();
       await operator.survivesEachApiServer();
-      // Until the operator's watch is back, a change may reach it by a list, of which a trace knows nothing.
+      // Until the operator's watch reconnects, it may see a change through a list request, which traces do not cover.
       let count = 0;
       const isTraced = async () => {
         await operator.reconciles(`traced ${++count}`);
@@ -202,7 +202,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     },
   );
 
-  labTest('a node of another folder joins with a token, and leaves', async () => {
+  labTest('a node from another lab folder joins with a token, and is removed again', async () => {
     const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);
     const guest = ownName('guest');
     const { stdout, stderr } = await lab.bare([...command, '--node-name', guest]);
@@ -214,7 +214,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     assert.equal((await lab.bare(['down', '--name', guest])).code, 0);
   });
 
-  labTest('a paused member answers nothing and goes on when it is resumed', async () => {
+  labTest('a component can be paused and resumed', async () => {
     await lab.ok(['pause', 'etcd-1']);
     assert.equal(await state('etcd-1'), 'paused');
     await lab.ok(['resume', 'etcd-1']);
@@ -224,7 +224,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     );
   });
 
-  labTest('a killed member stays down until it is started', async () => {
+  labTest('a killed component stays down until it is started', async () => {
     await lab.ok(['kill', 'scheduler-1']);
     await lab.ok(['kill', 'scheduler-1']);
     assert.equal(await state('scheduler-1'), 'down');
@@ -236,7 +236,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   });
 
   labTest(
-    'members are pods in kube-system, which show a kill and the return',
+    'components appear as pods in kube-system, whose status shows a kill and a restart',
     {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
     },
@@ -253,7 +253,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       assert.match(log, /^(\{.*"component":"scheduler".*\}\n){2}$/);
       const { restarts } = await scheduler();
       await lab.ok(['kill', 'scheduler-2']);
-      await eventually('it is seen as down', async () => (await scheduler()).isReady === false, 20_000);
+      await eventually('the pod is not ready', async () => (await scheduler()).isReady === false, 20_000);
       await lab.ok(['start', 'scheduler-2']);
       const isBack = async () => {
         const now = await scheduler();
@@ -261,12 +261,12 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       };
       await eventually('it is back, with a restart', isBack, 20_000);
       await lab.kubectlOk(['delete', 'pod', '-n', 'kube-system', 'kube-scheduler-2']);
-      await eventually('a deleted one comes back with its restarts', isBack, 20_000);
+      await eventually('a deleted pod is recreated with its restart count', isBack, 20_000);
     },
   );
 
   longTest(
-    "kubectl can delete a static pod's mirror and a Node, and both come back as they were",
+    'a mirror pod and a Node that kubectl deletes are both recreated as they were',
     {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
     },
@@ -298,7 +298,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   );
 
   labTest(
-    'a killed node is replaced by the others, and takes its kubelet along',
+    'killing a node stops its kubelet, and its pods move to the other nodes',
     {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
     },
@@ -315,7 +315,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
           );
           return ready.length === 6;
         },
-        // Members were killed before, and after that the controller manager waits longer for silent nodes.
+        // Components were killed earlier, after which the controller manager gives silent nodes more time.
         90_000,
       );
       assert.deepEqual(
@@ -328,7 +328,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   );
 
   labTest(
-    'a member of the store that has lost its data comes back as a learner, and soon has a vote again',
+    'an etcd member that has lost its data rejoins as a learner, and is promoted to a voter',
     async () => {
       const member = async (name: string) => (await lab.status()).members.find((each) => each.name === name);
       const write = async (name: string): Promise<void> => {
@@ -359,7 +359,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       // With two of three members left, nothing could be written if etcd-2 did not vote.
       await lab.ok(['kill', 'etcd-1']);
       await eventually(
-        'one of the two leads',
+        'one of the two is the leader',
         async () => [(await member('etcd-2'))?.role, (await member('etcd-3'))?.role].includes('leader'),
         20_000,
       );
@@ -369,7 +369,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     },
   );
 
-  labTest('status shows members, nodes and pods, also live', async () => {
+  labTest('status shows components, nodes and pods, also with --watch', async () => {
     const text = await lab.ok(['status']);
     assert.match(text, /etcd-\d +running +leader +term \d+ +index \d+/);
     assert.match(text, /node-1 +Ready/);
@@ -377,7 +377,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     assert.ok(live.stdout.split('\x1b[H').length > 2);
   });
 
-  labTest('with its supervisor killed the lab says so, and start repairs it', async () => {
+  labTest('commands report a killed supervisor, and start repairs the lab', async () => {
     const supervisor = (await labTraces(lab.name)).find((trace) =>
       /supervisor(\/src\/main\.ts|\.js)/.test(trace),
     );
@@ -394,7 +394,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     assert.ok((await lab.status()).members.every(({ state: each }) => each === 'running'));
   });
 
-  labTest('a port that somebody else has taken is named, with a way out', async () => {
+  labTest('start reports a port that another program is using', async () => {
     await lab.ok(['stop'], { timeoutMs: 60_000 });
     const config = JSON.parse(await readFile(lab.kubeconfig, 'utf8')) as {
       clusters: { cluster: { server: string } }[];
@@ -411,7 +411,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     );
   });
 
-  labTest('a damaged state is recognised, and down clears it away', async () => {
+  labTest('a damaged lab.json is reported, and down removes the lab', async () => {
     await writeFile(join(lab.folder, 'lab.json'), '{"version":1');
     const refused = await lab.kubelab(['up']);
     assert.equal(refused.code, 1);

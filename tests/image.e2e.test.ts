@@ -18,11 +18,11 @@ import {
 } from './support/private-registry.ts';
 import { findBusybox } from './support/test-image.ts';
 
-/** The members' image in a company's network: its build, and the pulls of its nodes. `compose.e2e.test.ts` builds it in a fresh clone. */
+/** Tests building the node image, and pulling images, in a corporate network. `compose.e2e.test.ts` builds it in a fresh clone. */
 const busybox = findBusybox();
 const skip = busybox === undefined ? 'no static busybox is installed' : await reserveEngine();
 
-suite("the members' image", { skip, timeout: 1_800_000 }, () => {
+suite('the node image', { skip, timeout: 1_800_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-image-'));
   let stopEngine = () => Promise.resolve();
   let image = '';
@@ -38,7 +38,7 @@ suite("the members' image", { skip, timeout: 1_800_000 }, () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('it is Debian 13 with a current engine, kubectl and the public authorities, and has no settings of npm', async () => {
+  test('it is Debian 13 with a current Docker, kubectl and the public CAs, and contains no npm settings', async () => {
     assert.match(await inImage('cat /etc/debian_version'), /^13\./);
     assert.match(await inImage('dockerd --version'), /version (2[6-9]|[3-9]\d)\./);
     assert.match(await inImage('containerd --version; kubectl version --client'), /Client Version: v1\./);
@@ -50,48 +50,45 @@ suite("the members' image", { skip, timeout: 1_800_000 }, () => {
     ['BuildKit', test],
     ['the classic builder', longTest],
   ] as const)
-    declare(
-      `${builder} asks the company's mirror of npm through its proxy, with its authority and login`,
-      async () => {
-        const clone = join(folder, builder);
-        await writeFreshClone(clone, '\r\n');
-        const mirror = await startPrivateServer(await addressForContainers());
-        const proxy = await startProxyTo(mirror.host);
-        const logins = new Set<string | undefined>();
-        mirror.server.on('request', ({ headers }, response) => {
-          logins.add(headers.authorization);
-          response.writeHead(404).end();
-        });
-        await mkdir(join(clone, 'images/certs'));
-        await writeFile(join(clone, 'images/certs/Our CA.crt'), `\uFEFF${mirror.authority}`, 'utf16le');
-        await writeFile(join(clone, '.npmrc'), `//${mirror.host}/:_authToken=secret\r\nfetch-retries=0\r\n`);
-        const args = {
-          NODE_BASE: await baseImage(() => undefined),
-          NPM_CONFIG_REGISTRY: `https://${mirror.host}/`,
-          HTTPS_PROXY: proxy.url,
-        };
-        const words = Object.entries(args).flatMap(([name, value]) => ['--build-arg', `${name}=${value}`]);
-        const { stdout, stderr } = await execute(
-          'docker',
-          [
-            'build',
-            '--force-rm',
-            '--target=dependencies',
-            ...words,
-            '-f',
-            join(clone, 'images/Dockerfile'),
-            clone,
-          ],
-          { env: { DOCKER_BUILDKIT: builder === 'BuildKit' ? '1' : '0' }, timeoutMs: 300_000 },
-        );
-        // The mirror has no packages.
-        assert.match(stdout + stderr, /npm error 404/);
-        assert.deepEqual([...logins], ['Bearer secret']);
-        assert.ok(proxy.tunnels > 0);
-      },
-    );
+    declare(`${builder} uses a corporate npm mirror with a proxy, a private CA and a login`, async () => {
+      const clone = join(folder, builder);
+      await writeFreshClone(clone, '\r\n');
+      const mirror = await startPrivateServer(await addressForContainers());
+      const proxy = await startProxyTo(mirror.host);
+      const logins = new Set<string | undefined>();
+      mirror.server.on('request', ({ headers }, response) => {
+        logins.add(headers.authorization);
+        response.writeHead(404).end();
+      });
+      await mkdir(join(clone, 'images/certs'));
+      await writeFile(join(clone, 'images/certs/Our CA.crt'), `\uFEFF${mirror.authority}`, 'utf16le');
+      await writeFile(join(clone, '.npmrc'), `//${mirror.host}/:_authToken=secret\r\nfetch-retries=0\r\n`);
+      const args = {
+        NODE_BASE: await baseImage(() => undefined),
+        NPM_CONFIG_REGISTRY: `https://${mirror.host}/`,
+        HTTPS_PROXY: proxy.url,
+      };
+      const words = Object.entries(args).flatMap(([name, value]) => ['--build-arg', `${name}=${value}`]);
+      const { stdout, stderr } = await execute(
+        'docker',
+        [
+          'build',
+          '--force-rm',
+          '--target=dependencies',
+          ...words,
+          '-f',
+          join(clone, 'images/Dockerfile'),
+          clone,
+        ],
+        { env: { DOCKER_BUILDKIT: builder === 'BuildKit' ? '1' : '0' }, timeoutMs: 300_000 },
+      );
+      // The mirror has no packages.
+      assert.match(stdout + stderr, /npm error 404/);
+      assert.deepEqual([...logins], ['Bearer secret']);
+      assert.ok(proxy.tunnels > 0);
+    });
 
-  longTest('the classic builder builds a fresh clone, with the page and the bundles', async (t) => {
+  longTest('the classic builder builds a fresh clone, including the dashboard and the bundles', async (t) => {
     const clone = join(folder, 'whole');
     await writeFreshClone(clone, '\r\n');
     await addCompanyFiles(clone);
@@ -115,44 +112,37 @@ suite("the members' image", { skip, timeout: 1_800_000 }, () => {
     ['docker', test],
     ['containerd', longTest],
   ] as const)
-    declare(
-      `${runtime} pulls over TLS with a login, by the machine's proxy and private authority`,
-      async (t) => {
-        const lab = new TestLab('pulltest');
-        t.after(() => lab.remove());
-        const registry = await startPrivateServer(await addressForContainers());
-        await serveImages(registry, busybox ?? '', 'ada:s3cret');
-        const proxy = await startProxyTo(registry.host);
-        const authority = join(lab.home, 'company.pem');
-        await writeFile(authority, registry.authority);
-        const size = ['--nodes=1', '--etcd=1', '--apiservers=1'];
-        await lab.ok(['up', '--driver=docker', `--runtime=${runtime}`, ...size], {
-          env: { https_proxy: proxy.url, NODE_EXTRA_CA_CERTS: authority },
-          timeoutMs: 300_000,
-        });
+    declare(`${runtime} pulls over TLS with a login, using the machine's proxy and private CA`, async (t) => {
+      const lab = new TestLab('pulltest');
+      t.after(() => lab.remove());
+      const registry = await startPrivateServer(await addressForContainers());
+      await serveImages(registry, busybox ?? '', 'ada:s3cret');
+      const proxy = await startProxyTo(registry.host);
+      const authority = join(lab.home, 'company.pem');
+      await writeFile(authority, registry.authority);
+      const size = ['--nodes=1', '--etcd=1', '--apiservers=1'];
+      await lab.ok(['up', '--driver=docker', `--runtime=${runtime}`, ...size], {
+        env: { https_proxy: proxy.url, NODE_EXTRA_CA_CERTS: authority },
+        timeoutMs: 300_000,
+      });
 
-        await lab.kubectlOk(['run', 'stranger', `--image=${registry.host}/web:gzip`]);
-        await eventually(
-          'a pull without the login is refused',
-          async () =>
-            /no basic auth credentials|401|unauthorized/i.test(await lab.kubectlOk(['get', 'events'])),
-          60_000,
-          500,
-        );
-        const login = [
-          `--docker-server=${registry.host}`,
-          '--docker-username=ada',
-          '--docker-password=s3cret',
-        ];
-        await lab.kubectlOk(['create', 'secret', 'docker-registry', 'company', ...login]);
-        const overrides = `--overrides=${JSON.stringify({ spec: { imagePullSecrets: [{ name: 'company' }] } })}`;
-        for (const tag of ['gzip', 'zstd'])
-          await lab.kubectlOk(['run', tag, `--image=${registry.host}/web:${tag}`, overrides]);
-        await lab.kubectlOk(['wait', '--for=condition=Ready', '--timeout=90s', 'pod/gzip', 'pod/zstd']);
-        assert.ok(proxy.tunnels > 0);
-        if (runtime !== 'containerd') return;
-        const socket = `test -S "$(sed -n 's|^runtime-endpoint: unix://||p' /etc/crictl.yaml)"`;
-        await lab.ok(['shell', 'node-1', '--', 'sh', '-c', socket]);
-      },
-    );
+      await lab.kubectlOk(['run', 'stranger', `--image=${registry.host}/web:gzip`]);
+      await eventually(
+        'a pull without the login is rejected',
+        async () =>
+          /no basic auth credentials|401|unauthorized/i.test(await lab.kubectlOk(['get', 'events'])),
+        60_000,
+        500,
+      );
+      const login = [`--docker-server=${registry.host}`, '--docker-username=ada', '--docker-password=s3cret'];
+      await lab.kubectlOk(['create', 'secret', 'docker-registry', 'company', ...login]);
+      const overrides = `--overrides=${JSON.stringify({ spec: { imagePullSecrets: [{ name: 'company' }] } })}`;
+      for (const tag of ['gzip', 'zstd'])
+        await lab.kubectlOk(['run', tag, `--image=${registry.host}/web:${tag}`, overrides]);
+      await lab.kubectlOk(['wait', '--for=condition=Ready', '--timeout=90s', 'pod/gzip', 'pod/zstd']);
+      assert.ok(proxy.tunnels > 0);
+      if (runtime !== 'containerd') return;
+      const socket = `test -S "$(sed -n 's|^runtime-endpoint: unix://||p' /etc/crictl.yaml)"`;
+      await lab.ok(['shell', 'node-1', '--', 'sh', '-c', socket]);
+    });
 });

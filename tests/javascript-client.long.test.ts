@@ -75,7 +75,7 @@ suite('the JavaScript client', { skip: unavailable(), timeout: 600_000 }, () => 
   const run = (command: string[], input?: string) =>
     execWithClient(config, { namespace: place[0], pod: place[1], container: 'web', command, input });
 
-  test('exec keeps the streams apart and tells the exit code', async () => {
+  test('exec keeps stdout and stderr separate, and returns the exit code', async () => {
     const { stdout, stderr, status } = await run(['sh', '-c', 'echo out; echo err >&2; exit 3']);
     assert.deepEqual([stdout, stderr, status.status], ['out\n', 'err\n', 'Failure']);
     assert.deepEqual(status.details?.causes, [{ reason: 'ExitCode', message: '3' }]);
@@ -83,7 +83,7 @@ suite('the JavaScript client', { skip: unavailable(), timeout: 600_000 }, () => 
     assert.deepEqual([read.stdout, read.status.status], ['hello\n', 'Success']);
   });
 
-  test('attach writes to the process of a container and reads what it says', async () => {
+  test("attach writes to a container's stdin and reads its output", async () => {
     const stdout = new Sink();
     const stdin = new PassThrough();
     const socket = await new Attach(config).attach(...place, 'echo', stdout, null, stdin, false);
@@ -92,7 +92,7 @@ suite('the JavaScript client', { skip: unavailable(), timeout: 600_000 }, () => 
     socket.close();
   });
 
-  test('port-forward reaches a port of the pod, several times over', async () => {
+  test("port-forward reaches a pod's port repeatedly", async () => {
     const forward = new PortForward(config);
     const server = createServer((socket) => {
       void forward.portForward(...place, [8080], socket, null, socket);
@@ -128,10 +128,10 @@ suite('the JavaScript client', { skip: unavailable(), timeout: 600_000 }, () => 
     );
   });
 
-  test('a log is followed until its container ends', async () => {
+  test('a log is followed until its container exits', async () => {
     const log = new Sink();
     await new Log(config).log(...place, 'echo', log, { follow: true });
-    await eventually('the log has what was said', () => log.text.includes('got ping'), 30_000);
+    await eventually('the log has the output', () => log.text.includes('got ping'), 30_000);
     const stdin = new PassThrough();
     const socket = await new Attach(config).attach(...place, 'echo', new Sink(), null, stdin, false);
     stdin.write('bye\n');
@@ -139,7 +139,7 @@ suite('the JavaScript client', { skip: unavailable(), timeout: 600_000 }, () => 
     socket.close();
   });
 
-  test('an informer sees what is there and each change', async () => {
+  test('an informer sees the existing objects and every change', async () => {
     const core = config.makeApiClient(CoreV1Api);
     const [namespace, name] = ['default', 'watched'];
     const seen: string[] = [];

@@ -16,7 +16,7 @@ function runPod(name: string, image: string, node: string): string {
   return `kubectl run ${name} --image ${image} --image-pull-policy Never --overrides '${spec}'`;
 }
 
-suite('clusters of kind with real containers', { skip, timeout: 900_000 }, () => {
+suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
   let stopEngine = () => Promise.resolve();
   before(async () => void (stopEngine = await startEngine()));
   after(() => stopEngine());
@@ -50,7 +50,7 @@ suite('clusters of kind with real containers', { skip, timeout: 900_000 }, () =>
         /^all /,
       );
 
-      // The lab's own commands know the nodes by these names.
+      // kubelab's own commands use the same node names.
       assert.equal(await caller.output(`kubelab shell ${control} --name ${lab} -- hostname`), `${control}\n`);
       await caller.output(`kubectl wait --timeout 1m -n kube-system --for create pod/kube-proxy-${control}`);
       assert.equal(
@@ -67,7 +67,7 @@ suite('clusters of kind with real containers', { skip, timeout: 900_000 }, () =>
     });
 });
 
-test('reset and restore keep the names of nodes, and a restored lab is not a cluster of kind', async () => {
+test('reset and restore keep the node names, and a restored lab is not a kind cluster', async () => {
   await using caller = new KindCaller('hollow');
   const name = ownName('saved');
   const nodes = `node/${name}-control-plane\nnode/${name}-worker\n`;

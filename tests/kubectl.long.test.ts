@@ -5,7 +5,7 @@ import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { canRepeat, repeatSession, sessionsOf } from './support/transcript.ts';
 
-/** Repeats the terminal sessions in `tests/kubectl`, which use every command of kubectl, with the oldest and the newest one installed. */
+/** Replays the terminal sessions in `tests/kubectl`, which use every kubectl command, with the oldest and newest installed versions. */
 const versions = [...installedKubectls(['1.27', '1.28', '1.29', '1.30', '1.31', '1.32', '1.33'])];
 const kubectls = new Map([versions[0], versions.at(-1)].filter((each) => each !== undefined));
 const busybox = findBusybox();
@@ -27,7 +27,7 @@ const FILES = [
   'containers.txt',
 ];
 
-suite('every command of kubectl', { skip: unavailable(), timeout: 1_800_000 }, () => {
+suite('every kubectl command', { skip: unavailable(), timeout: 1_800_000 }, () => {
   const lab = new TestLab('kubectl');
   lab.kubectlPath = versions.at(-1)?.[1] ?? 'kubectl';
 

@@ -24,7 +24,7 @@ function unavailable(): string | false {
   return false;
 }
 
-suite('a lab in namespaces', { skip: unavailable(), timeout: 900_000 }, () => {
+suite('a lab with the netns driver', { skip: unavailable(), timeout: 900_000 }, () => {
   const lab = new TestLab('e2e');
   const newest = [...kubectls.values()].at(-1) ?? 'kubectl';
   lab.kubectlPath = newest;
@@ -59,7 +59,7 @@ suite('a lab in namespaces', { skip: unavailable(), timeout: 900_000 }, () => {
     await lab.remove();
   });
 
-  prerequisite('kubelab up brings up a lab whose nodes are Ready and whose DNS answers', async (t) => {
+  prerequisite('kubelab up starts a lab with Ready nodes and working DNS', async (t) => {
     const startMs = performance.now();
     t.diagnostic(await lab.ok(['up', '--driver', 'netns', '--yes'], { timeoutMs: 240_000 }));
     seconds(t, 'lab ready', startMs);
@@ -79,7 +79,7 @@ suite('a lab in namespaces', { skip: unavailable(), timeout: 900_000 }, () => {
     assert.equal(weight, (isInRoot ? 3 * 4 : 1) * ofOneProcess);
   });
 
-  prerequisite('an image from a tar is known to all nodes', async () => {
+  prerequisite('an image loaded from a tar file is available on all nodes', async () => {
     const archive = join(lab.home, 'web.tar');
     await writeTestImage(archive, busybox ?? '');
     assert.match(await lab.ok(['load', archive]), /kubelab-test\/web:1 loaded/);
@@ -147,7 +147,7 @@ suite('a lab in namespaces', { skip: unavailable(), timeout: 900_000 }, () => {
     );
   }
 
-  test('several documents of YAML or JSON are applied, changed and deleted', async () => {
+  test('a manifest with several documents is applied, changed and deleted', async () => {
     const manifest = `
 apiVersion: v1
 kind: ConfigMap
@@ -178,7 +178,7 @@ spec:
     await lab.kubectlOk(['delete', '-f', '-', '--grace-period=1'], { input: manifest });
   });
 
-  test('a wrong manifest gets the status that Kubernetes gives', async () => {
+  test('an invalid manifest gets the same error as in Kubernetes', async () => {
     const bad = await lab.kubectl(['create', '-f', '-'], {
       input: '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"Bad_Name"},"spec":{"containers":[]}}',
     });
@@ -192,7 +192,7 @@ spec:
     assert.match(unknown.stderr, /strict decoding error: unknown field "dataa"/);
   });
 
-  test('a pod reaches a pod on another node by its address, without translation', async () => {
+  test('a pod reaches a pod on another node by its address, without NAT', async () => {
     const list = await alive();
     const [from] = list;
     const to = list.find(({ spec }) => spec.nodeName !== from?.spec.nodeName);
@@ -207,7 +207,7 @@ spec:
   });
 
   prerequisite(
-    'a Service spreads over its ready pods by ClusterIP, by name and by node port, from pods, nodes and the host',
+    'a Service balances over its ready pods by ClusterIP, name and node port, from pods, nodes and the host',
     async () => {
       await lab.kubectlOk([
         'expose',
@@ -250,7 +250,7 @@ spec:
     },
   );
 
-  test('session affinity keeps a client with one pod; a Service without pods refuses at once', async () => {
+  test('session affinity keeps a client on one pod, and a Service without pods refuses connections immediately', async () => {
     const [pod] = (await alive()).map(({ metadata }) => metadata.name);
     await lab.kubectlOk(['patch', 'service', 'web', '-p', '{"spec":{"sessionAffinity":"ClientIP"}}']);
     await eventually('every answer comes from one pod', async () => {
@@ -279,7 +279,7 @@ spec:
     });
   });
 
-  test('the kubelet killed and back touches no healthy container', async () => {
+  test('restarting the kubelet does not affect healthy containers', async () => {
     const containers = async () =>
       (await lab.ok(['docker', 'node-1', '--', 'ps', '--no-trunc', '--quiet'])).trim().split('\n').toSorted();
     const before = await containers();
@@ -298,7 +298,7 @@ spec:
     assert.deepEqual(await containers(), before);
   });
 
-  longTest('thirty pods at once make no node NotReady', async (t) => {
+  longTest('starting thirty pods at once does not make any node NotReady', async (t) => {
     const startMs = performance.now();
     await lab.kubectlOk(['create', 'deployment', 'crowd', `--image=${TEST_IMAGE}`, '--replicas=30']);
     await eventually(
@@ -318,7 +318,7 @@ spec:
     await eventually('they are gone', async () => (await pods('app=crowd')).length === 0, 60_000, 250);
   });
 
-  test('kubectl watches, follows a log and gives a terminal', async () => {
+  test('kubectl watches pods, follows a log and opens a terminal', async () => {
     await lab.kubectlOk([
       'run',
       'ticker',
@@ -373,16 +373,16 @@ spec:
       endpoints.subsets?.flatMap(
         ({ addresses }) => addresses?.map(({ targetRef }) => targetRef?.name) ?? [],
       ) ?? [];
-    assert.ok(!targets.some((name) => lost.includes(name ?? '')), 'endpoints name no dead pod');
+    assert.ok(!targets.some((name) => lost.includes(name ?? '')), 'the endpoints contain no dead pod');
   });
 
-  prerequisite('a started node comes back clean and Ready', async (t) => {
+  prerequisite('a restarted node becomes Ready, without taints or leftover pods', async (t) => {
     const startMs = performance.now();
     await lab.ok(['start', 'node-2']);
     await eventually('node-2 is Ready', () => nodeReady('node-2'), 30_000, 100);
     seconds(t, 'node back', startMs);
     await eventually(
-      'no pod of the old life is left',
+      'no pod from before the kill is left',
       async () => (await pods()).every(({ metadata }) => metadata.deletionTimestamp === undefined),
       30_000,
     );
@@ -390,7 +390,7 @@ spec:
     assert.equal(node.spec.taints, undefined);
   });
 
-  test('with the store leader killed writes resume and no acknowledged write is lost', async (t) => {
+  test('when the etcd leader is killed, writes resume and no acknowledged write is lost', async (t) => {
     const acknowledged: string[] = [];
     const gaps: number[] = [];
     const writing = new AbortController();
@@ -414,7 +414,7 @@ spec:
     const count = acknowledged.length;
     const startMs = performance.now();
     await lab.ok(['kill', leader]);
-    await eventually('writes go on', () => acknowledged.length > count + 1, 20_000, 20);
+    await eventually('writes resume', () => acknowledged.length > count + 1, 20_000, 20);
     seconds(t, 'leader killed to next acknowledged writes (with kubectl start-up)', startMs);
     await delay(1000);
     writing.abort();
@@ -432,16 +432,16 @@ spec:
       [],
     );
     await lab.ok(['start', leader]);
-    await eventually('the old leader follows', async () => {
+    await eventually('the old leader is a follower', async () => {
       const { members } = await lab.status();
       return members.find(({ name }) => name === leader)?.role === 'follower';
     });
   });
 
-  longTest('without a quorum status names the cause', async () => {
+  longTest('status reports that etcd has no leader when the quorum is lost', async () => {
     await lab.ok(['kill', 'etcd-1', 'etcd-2']);
     await eventually(
-      'status says that the store has no leader',
+      'status says that etcd has no leader',
       async () => (await lab.ok(['status'])).includes('The API is not responding: etcd has no leader'),
       60_000,
     );
@@ -452,7 +452,7 @@ spec:
 
   for (const kind of ['apiserver', 'scheduler', 'controller-manager']) {
     const declare = kind === 'apiserver' ? test : longTest;
-    declare(`with a ${kind} killed the cluster keeps working`, async () => {
+    declare(`the cluster keeps working when one ${kind} is killed`, async () => {
       const { members } = await lab.status();
       const victim =
         members.find((member) => member.kind === kind && member.role === 'leader') ??
@@ -466,7 +466,7 @@ spec:
     });
   }
 
-  test('a member that crashes by itself comes back by itself', async () => {
+  test('a component that crashes is restarted automatically', async () => {
     const scheduler = (await lab.status()).members.find(({ name }) => name === 'scheduler-2');
     process.kill(scheduler?.pid ?? 0, 'SIGKILL');
     await eventually('it runs again under another pid', async () => {
@@ -475,7 +475,7 @@ spec:
     });
   });
 
-  test('etcdctl reads and writes the store with the certificate that kubelab env names', async () => {
+  test('etcdctl reads and writes etcd with the certificate from kubelab env', async () => {
     const env = Object.fromEntries(
       (await lab.ok(['env'])).split('\n').flatMap((line) => {
         const match = /^export (\w+)=(.*)$/.exec(line);

@@ -7,7 +7,7 @@ import { HollowLab } from './support/hollow-lab.ts';
 const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
 const WORKER = 'node-role.kubernetes.io/worker';
 
-test('up tries again when the API fails to label a node that is Ready', { timeout: 300_000 }, async (t) => {
+test('up retries when the API fails to label a Ready node', { timeout: 300_000 }, async (t) => {
   const lab = new HollowLab('labels');
   t.after(() => lab.remove());
   await lab.up(1);
@@ -33,7 +33,7 @@ test('up tries again when the API fails to label a node that is Ready', { timeou
     const metrics = await lab.kubectlOk(['get', '--raw', '/metrics']);
     return Number(/^apiserver_request_total\{verb="PATCH".*"nodes".*code="422"\} (\d+)/m.exec(metrics)?.[1]);
   };
-  await eventually('the label is refused several times', async () => (await refusals()) > 5, 60_000, 500);
+  await eventually('the label is rejected several times', async () => (await refusals()) > 5, 60_000, 500);
   await lab.kubectlOk(['delete', 'validatingadmissionpolicybinding', 'no-workers']);
 
   const { code, stdout, stderr } = await grown;

@@ -12,7 +12,9 @@ const WAIT_MS = 120_000;
 const browserPath = findBrowser();
 const withoutContainers = await lessonsUnavailable();
 
-suite("the controls of a lesson's page", { skip: browserPath === undefined && 'no Chromium on PATH' }, () => {
+suite('the lesson controls in the dashboard', {
+  skip: browserPath === undefined && 'no Chromium on PATH',
+}, () => {
   let browser: Browser;
   let page: Page;
   before(async () => (browser = await launchBrowser(browserPath ?? '')));
@@ -35,7 +37,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
   const shows = (text: string | RegExp) =>
     page.locator('.lesson-terminal:not([hidden]) .xterm-rows').getByText(text).first().waitFor();
 
-  /** Resolves with the kind and the text of the question that the action brings up. */
+  /** Resolves with the type and text of the dialog that the action opens. */
   async function answering(accepts: boolean, act: () => Promise<unknown>): Promise<string> {
     const answered = page.waitForEvent('dialog').then(async (dialog) => {
       await (accepts ? dialog.accept() : dialog.dismiss());
@@ -63,7 +65,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await shows('date > /www/time.txt');
     });
 
-    test('a second terminal has a shell of its own, and the one that is shown gets the keys', async () => {
+    test('a second terminal has its own shell, and the visible one receives the keystrokes', async () => {
       await page.keyboard.type('clear; which=first\n');
       await button('New terminal').click();
       await shows('controlplane:');
@@ -88,7 +90,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       }
     });
 
-    test('the page asks before a reload while the editor is open, and a reload keeps the step and the files', async () => {
+    test('reloading asks for confirmation while the editor is open, and keeps the step and the files', async () => {
       await button('Larger').click();
       await page.locator('.lesson-terminal:not([hidden]) .xterm.focus').waitFor();
       await page.keyboard.type('clear; vi duo.yaml\n');
@@ -106,7 +108,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await shows('# edited');
     });
 
-    test('a narrow window has the buttons and the terminal on its first screen, and is not wider than that', async (t) => {
+    test('in a narrow window, the buttons and the terminal are visible without scrolling', async (t) => {
       t.after(() => page.setViewportSize({ width: 1440, height: 900 }));
       for (const width of [900, 400]) {
         await page.setViewportSize({ width, height: 800 });
@@ -118,7 +120,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       }
     });
 
-    test('the board spares the node of the terminal, and the lesson brings it back after a command has killed it', async () => {
+    test("the board cannot kill the terminal's node, and the lesson recovers that node after a command has killed it", async () => {
       const kill = (node: string) =>
         page.locator(`[data-node=${node}]`).getByRole('button', { name: 'Kill' });
       await kill('node01').waitFor();
@@ -135,7 +137,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       );
     });
 
-    test('the list marks the lesson that is under way, and asks before it is left', async () => {
+    test('the lesson list marks the current lesson, and asks for confirmation before leaving it', async () => {
       await button('All lessons').click();
       await page.locator('.lesson-course [aria-current=true]', { hasText: 'A Pod' }).waitFor();
       assert.match(
@@ -145,7 +147,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await button('Back').click();
     });
 
-    test("a link to kubelab's code unfolds the lines that the text speaks of", async () => {
+    test("a link to kubelab's code expands to show the referenced lines", async () => {
       for (const step of [1, 2, 3]) {
         await page.getByText(`Step ${step} of 3`).waitFor();
         await button('Skip').click();
@@ -157,7 +159,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       assert.ok(lines.split('\n').every((line) => source.includes(line)));
     });
 
-    test('the list begins another lesson, and "Again" makes its files new', async () => {
+    test('another lesson can be started from the list, and "Again" resets its files', async () => {
       await button('All lessons').click();
       await page.getByRole('button', { name: /^Two writers/ }).click();
       await page.getByRole('heading', { name: /^Two writers/ }).waitFor();
@@ -171,7 +173,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
       await shows('found 0');
     });
 
-    test('a background script that fails is told while the foreground script still waits for it', async () => {
+    test('a failed background script is reported while the foreground script is still waiting for it', async () => {
       const folder = join(lab.home, 'waiting');
       const details = { steps: [{ title: 'First', background: 'back.sh', foreground: 'front.sh' }] };
       mkdirSync(folder);
@@ -188,7 +190,7 @@ suite("the controls of a lesson's page", { skip: browserPath === undefined && 'n
     });
   });
 
-  test("the page of a hollow lab says to use one's own terminal, and copies commands instead of running them", async (t) => {
+  test('in a hollow lab, the dashboard tells users to use their own terminal, and copies commands instead of running them', async (t) => {
     const lab = new TestLab('hollow-page');
     t.after(() => lab.remove());
     await begin(lab, 'hollow');

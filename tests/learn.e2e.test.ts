@@ -12,7 +12,7 @@ import { longTest, prerequisite, test } from './support/story.ts';
 const WAIT_MS = 120_000;
 const browserPath = findBrowser();
 
-/** A scenario as other authors write them: its solution is in its text, and its checks say nothing. */
+/** A typical third-party scenario: its solution is in its text, and its checks print nothing. */
 function writeScenario(
   lab: TestLab,
   name: string,
@@ -48,11 +48,11 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   const inside = (line: string) => learn('shell', '--', 'bash', '-c', line);
   after(() => lab.remove());
 
-  test('the checks of a lesson are red before, red after a wrong solution, and green after the right one', async () => {
+  test("a lesson's checks fail at first, fail after a wrong solution, and pass after the right one", async () => {
     assert.match(await ok('--verify', 'labels'), /red after the wrong solution[^]*1 of 1 lessons passed/);
   });
 
-  test("--verify takes a foreign scenario's solution from its text, and fails for a check that is green from the start", async () => {
+  test("--verify takes a third-party scenario's solution from its text, and rejects a check that passes from the start", async () => {
     const facts =
       'echo $(k get nodes,sc -o name) $(k get nodes -o jsonpath={..taints..key}) $(k get sc | grep default)';
     // The first block's variable is not exported, the manifest changes what a Pod cannot change, and the last block comes too early
@@ -79,7 +79,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
       stdout,
       /green after the solution[^]*FAILED .* green before[^]*1 of 2 lessons passed\n.*idle/,
     );
-    // Each has had the cluster that its backend names.
+    // Each scenario ran on the cluster that its backend specifies.
     assert.match(stdout, /red before: node\/controlplane storageclass\S*\/local-path local-path \(default\)/);
     assert.match(
       stdout,
@@ -88,25 +88,28 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.equal(code, 1);
   });
 
-  prerequisite('a learner is told what the lab lacks, is checked and helped, and goes on', async () => {
-    const begun = await learn(
-      writeScenario(lab, 'needy', {
-        'background.sh': 'touch /tmp/finished\nexit\nsystemctl restart kubelet',
-      }),
-    );
-    assert.match(begun.stderr, /needs features that the lab does not provide:\n {2}- systemd[^]*prepared/);
-    assert.equal(begun.stderr.match(/^Warning: This lesson is not part of kubelab/gm)?.length, 1);
-    assert.doesNotMatch(await ok('next'), /create cm/);
-    assert.match((await learn('check')).stdout, /^Not yet: .*"settings" not found/);
-    assert.equal((await learn('next')).code, 1);
-    assert.match(await ok('solution'), /k create cm/);
-    assert.match(
-      must('check', await inside('k create cm settings --from-file colour && kubelab learn check')),
-      /^Done/m,
-    );
-  });
+  prerequisite(
+    'a learner is warned about missing features, and can check a step and see its solution',
+    async () => {
+      const begun = await learn(
+        writeScenario(lab, 'needy', {
+          'background.sh': 'touch /tmp/finished\nexit\nsystemctl restart kubelet',
+        }),
+      );
+      assert.match(begun.stderr, /needs features that the lab does not provide:\n {2}- systemd[^]*prepared/);
+      assert.equal(begun.stderr.match(/^Warning: This lesson is not part of kubelab/gm)?.length, 1);
+      assert.doesNotMatch(await ok('next'), /create cm/);
+      assert.match((await learn('check')).stdout, /^Not yet: .*"settings" not found/);
+      assert.equal((await learn('next')).code, 1);
+      assert.match(await ok('solution'), /k create cm/);
+      assert.match(
+        must('check', await inside('k create cm settings --from-file colour && kubelab learn check')),
+        /^Done/m,
+      );
+    },
+  );
 
-  test("a lesson has neither the machine's homes, variables and disks, nor the means to change its kernel or other labs", async () => {
+  test("a lesson cannot see the host's home folders, variables or disks, and cannot change its kernel or other labs", async () => {
     const facts =
       'ls -A /home; echo "[$SECRET]"; find /dev -type b; grep -E " /(sys|proc/sys) " /proc/mounts | tail -n 2 | cut -d" " -f4 | cut -c-2';
     assert.equal(must('facts', await inside(facts)), '[]\nro\nro\n');
@@ -139,14 +142,14 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.equal((await inside(`k exec look -- ${list('/node')}`)).stdout, '/node/usr/bin/env\n');
   });
 
-  test('"check" starts controlplane again, but not the members that the lesson has killed', async () => {
+  test('"check" restarts controlplane, but not the components that the lesson has killed', async () => {
     await lab.ok(['kill', 'scheduler-1', 'controlplane']);
     assert.match(await ok('check'), /^Done/);
     assert.match(must('status', await inside('kubelab status')), /scheduler-1 +down/);
   });
 
   longTest(
-    'the terminal works without the API, and "again" makes the members, the cluster, the files and the processes new',
+    'the terminal works without the API, and "again" resets the components, cluster, files and processes',
     async () => {
       const leave = `mkdir /${lab.name}; touch /tmp/left; (sleep 987 >/dev/null 2>&1 &); echo hi | ssh node01 'cat; hostname'`;
       const broken = await inside(`${leave}; kubelab kill apiserver-1; kubelab status | grep apiserver`);
@@ -160,7 +163,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     },
   );
 
-  test('a lesson is played through the page', {
+  test('a lesson can be completed in the dashboard', {
     skip: browserPath === undefined && 'no Chromium on PATH',
   }, async (t) => {
     const url = /http:\S+key=\S+/.exec(await ok('labels'))?.[0] ?? '';
@@ -193,11 +196,11 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.match(await ok('--report'), new RegExp(`^labels +${stepCount}/${stepCount} +1 +0 `, 'm'));
   });
 
-  test('the tutor ends with the lab, and the progress stays', async () => {
+  test('the tutor exits when the lab is removed, and the progress is kept', async () => {
     const pid = Number(readFileSync(join(lab.folder, 'data/lesson/tutor.pid'), 'utf8'));
     assert.ok(isRunning(pid));
     await lab.ok(['down']);
-    await eventually('the tutor has ended', () => Promise.resolve(!isRunning(pid)), WAIT_MS);
+    await eventually('the tutor has exited', () => Promise.resolve(!isRunning(pid)), WAIT_MS);
     assert.ok(!existsSync(lab.folder));
     assert.match(
       await ok('--report', '--format', 'json', join(lab.home, 'my scenarios/needy')),
@@ -206,7 +209,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   });
 });
 
-test('a lab that was not created for lessons is not reset by one', async (t) => {
+test('a lesson does not reset a lab that was not created for lessons', async (t) => {
   const lab = new TestLab('work');
   t.after(() => lab.remove());
   await lab.ok(['up', '--light']);

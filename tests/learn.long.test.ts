@@ -14,9 +14,9 @@ suite('the course', { skip: await lessonsUnavailable() }, () => {
   const lab = new TestLab('course');
   after(() => lab.remove());
 
-  // Each lesson begins in what the one before it has left, as it does for a learner.
+  // Each lesson starts from the state that the previous one left, as it does for a learner.
   for (const folder of lessonFolders()) {
-    test(`each check of "${basename(folder)}" is red before, refuses a wrong solution, and accepts the right one`, async () => {
+    test(`each check of "${basename(folder)}" fails at first, rejects a wrong solution, and accepts the right one`, async () => {
       const shown = await lab.ok(['learn', '--driver', 'netns', '--verify', folder], { timeoutMs: 900_000 });
       assert.equal(
         shown.match(/red after the wrong solution/g)?.length,
@@ -28,7 +28,7 @@ suite('the course', { skip: await lessonsUnavailable() }, () => {
   }
 });
 
-test('a hollow lab shows a lesson and keeps its place over a stop, but runs none of its scripts', async (t) => {
+test('a hollow lab shows a lesson and remembers the step across a restart, but runs none of its scripts', async (t) => {
   const lab = new TestLab('hollow');
   t.after(() => lab.remove());
   const folder = join(lab.home, 'my lesson');

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { execute, installedKubectls, must, ROOT } from './support/lab.ts';
 import { definitionOf } from './support/saved-lab.ts';
 
-/** Runs the manual's example of an operator's tests as it is written, in a project that has the files which it names. */
+/** Runs the manual's example of operator tests verbatim, in a project with the files that it refers to. */
 const OPERATOR = `
 import { AppsV1Api, CustomObjectsApi, KubeConfig, makeInformer } from '@kubernetes/client-node';
 export async function startOperator(kubeconfig) {
@@ -28,7 +28,7 @@ export async function startOperator(kubeconfig) {
   return informer;
 }`;
 
-test("the manual's tests of an operator pass, and leave a recording only if one fails", {
+test("the manual's operator tests pass, and leave a recording only if one fails", {
   timeout: 600_000,
   skip: installedKubectls([]).size === 0 && 'no kubectl is installed',
 }, async (t) => {

@@ -8,7 +8,7 @@ import { reserveEngine, startEngine } from './support/engine.ts';
 import { must, ownName, TestLab } from './support/lab.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
-/** Light labs whose nodes are real. `kubelab demo` ends only once a request has passed its Ingress, its front and its counter. */
+/** Light labs with real nodes. `kubelab demo` only returns after a request has passed through its Ingress, frontend and counter. */
 const WAIT_MS = 400_000;
 const noEngine = await reserveEngine();
 
@@ -27,7 +27,7 @@ async function checkLightLab(driver: string, kubelab: (line: string) => Promise<
   assert.match(await kubelab('demo'), /The demo is running: the frontend on node-2, the counter on node-2/);
 }
 
-test('a light lab in namespaces runs containers, and heals', {
+test('a light lab with the netns driver runs containers, and recovers from a killed node', {
   skip: process.getuid?.() === 0 ? noEngine : 'needs root for network namespaces',
   timeout: 900_000,
 }, async (t) => {
@@ -65,5 +65,6 @@ suite('a user who is not root, at a terminal', {
     await kubelab('down');
   });
 
-  test('gets a light lab that runs containers, and heals', () => checkLightLab('docker', kubelab));
+  test('gets a light lab that runs containers, and recovers from a killed node', () =>
+    checkLightLab('docker', kubelab));
 });

@@ -7,7 +7,9 @@ import { eventually } from '@kubelab/component-base/testing';
 import { createLab } from '../packages/cli/src/library/index.ts';
 import { labTraces } from './support/traces.ts';
 
-test('a light lab is one process, runs a Deployment, and leaves nothing', { timeout: 300_000 }, async (t) => {
+test('a light lab is one process, runs a Deployment, and leaves nothing behind', {
+  timeout: 300_000,
+}, async (t) => {
   await using lab = await createLab({ light: true });
   assert.equal((await labTraces(lab.name)).length, 1);
   const { driver, members } = await lab.status();
@@ -38,5 +40,5 @@ test('a light lab is one process, runs a Deployment, and leaves nothing', { time
   await eventually('its pods are Ready', areReady, 60_000);
 
   await lab.down();
-  await eventually('the process has ended', async () => (await labTraces(lab.name)).length === 0, 60_000);
+  await eventually('the process has exited', async () => (await labTraces(lab.name)).length === 0, 60_000);
 });

@@ -12,7 +12,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { type Header, pack } from 'tar-stream';
 import { execute, ROOT, TestLab } from './support/lab.ts';
 
-/** Tries the limits of docs/limits.md past their bounds. Every command and member has a small heap, and every try a short time. */
+/** Exceeds each limit in docs/limits.md. Every process has a small heap, and every attempt has a short time limit. */
 const CAPPED = { env: { NODE_OPTIONS: '--max-old-space-size=256' }, timeoutMs: 60_000 };
 const MIB = 2 ** 20;
 
@@ -27,7 +27,7 @@ function tarOf(entries: Iterable<Entry>): Promise<Buffer> {
 
 const times = <T>(length: number, make: (i: number) => T) => Array.from({ length }, (_, i) => make(i));
 
-suite('past each limit comes a refusal', () => {
+suite('input that exceeds a limit is rejected', () => {
   const lab = new TestLab('limits');
   const file = join(lab.home, 'given');
   const read = (name: string) => readFileSync(join(lab.folder, name), 'utf8');
@@ -52,7 +52,7 @@ suite('past each limit comes a refusal', () => {
     await lab.remove();
   });
 
-  /** The command fails for this reason, and leaves no other lab, no image and no file beside the given one. */
+  /** Checks that the command fails with this reason, and leaves no additional lab, image or file behind. */
   async function refuses(words: readonly string[], given: Buffer | string, reason: RegExp): Promise<number> {
     writeFileSync(file, given);
     const files = () => [readdirSync(lab.home), readdirSync(join(lab.folder, 'images'))];
@@ -84,7 +84,7 @@ suite('past each limit comes a refusal', () => {
   }
   const create = (resource: string, object: object) => ask(`POST ${resource}`, JSON.stringify(object));
 
-  test('a lab and its file', async () => {
+  test('a lab and its configuration file', async () => {
     const up = ['up', '--driver=hollow', '--name=other'];
     assert.equal(await refuses([...up, '--nodes=1001'], '', /1000/), 2);
     for (const driver of [[], ['--driver=netns'], ['--driver=docker']])
@@ -177,7 +177,7 @@ suite('past each limit comes a refusal', () => {
     assert.match(await create('configmaps', { metadata: { ...metadata, annotations } }), /^422 .*262144/);
   });
 
-  test('headers and streams by HTTP/2', async (t) => {
+  test('HTTP/2 headers and streams', async (t) => {
     assert.equal(session.remoteSettings.maxConcurrentStreams, 250);
     for (const headers of [{ 'x-many': times(10_001, String) }, { 'x-long': '~'.repeat(70_000) }]) {
       const own = open().on('error', () => undefined);
@@ -188,7 +188,7 @@ suite('past each limit comes a refusal', () => {
     }
   });
 
-  test('the first line of a request to a kubelet and to the page', async () => {
+  test('the request line sent to a kubelet or the dashboard', async () => {
     const port = await lab.kubectlOk([
       'get',
       'node/node-1',

@@ -7,7 +7,7 @@ import { after, suite, test } from 'node:test';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { execute, TestLab } from './support/lab.ts';
 
-/** Debian's Prometheus, with a service account's token, and every process of a lab. */
+/** Debian's Prometheus scrapes every process of a lab, using a service account token. */
 const PROMETHEUS = '/usr/bin/prometheus';
 const PORT = await freePort();
 const ROLE = `

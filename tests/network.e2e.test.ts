@@ -8,10 +8,7 @@ import { installedKubectls, TestLab } from './support/lab.ts';
 import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/**
- * Tests the ways into a cluster and the policies that close them, with real containers: load balancer addresses, Ingresses,
- * NetworkPolicies.
- */
+/** Tests incoming traffic with real containers: load balancer addresses, Ingresses and NetworkPolicies. */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
 const busybox = findBusybox();
 
@@ -30,7 +27,7 @@ spec:
   ingress: [{from: [{podSelector: {matchLabels: {friend: 'yes'}}}]}]
 `;
 
-suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () => {
+suite('traffic into a cluster', { skip: unavailable(), timeout: 400_000 }, () => {
   const lab = new TestLab('network');
   lab.kubectlPath = kubectl ?? 'kubectl';
   after(() => lab.remove());
@@ -47,8 +44,8 @@ suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () =
     });
   const quietly = (ask: Promise<string>) => ask.catch(() => undefined);
 
-  prerequisite('a Service of type LoadBalancer has an address that answers on this machine', async () => {
-    // Of several labs with the same network for Services, the machine reaches only the first.
+  prerequisite('a LoadBalancer Service is reachable from the host', async () => {
+    // If several labs use the same Service subnet, the host reaches only the first one.
     const config = join(lab.home, 'lab.yaml');
     await writeFile(config, `network: {serviceSubnet: 10.97.${await ownNumber()}.0/24}`);
     await lab.ok(
@@ -130,7 +127,7 @@ suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () =
     assert.match(await fetchFrom('127.0.0.1', port, 'other.kubelab.localhost'), /^404/);
   });
 
-  test('a NetworkPolicy lets in whom it names and nobody else', async () => {
+  test('a NetworkPolicy admits only the clients that it selects', async () => {
     for (const [name, label] of [
       ['friend', 'friend=yes'],
       ['stranger', 'friend=no'],
@@ -154,13 +151,13 @@ suite('the ways into a cluster', { skip: unavailable(), timeout: 400_000 }, () =
       (await lab.kubectl(['exec', from, '--', 'sh', '-c', ask])).stdout.includes('kubelab');
     assert.ok(await reaches('stranger'));
     await lab.kubectlOk(['apply', '-f', '-'], { input: POLICY });
-    await eventually('the stranger is kept out', async () =>
+    await eventually('the other client is blocked', async () =>
       (await reaches('stranger')) ? undefined : true,
     );
     assert.ok(await reaches('friend'));
   });
 
-  test('a ClusterIP answers on this machine, also when the first node is dead', async () => {
+  test('a ClusterIP is reachable from the host, even when the first node is dead', async () => {
     await lab.kubectlOk(['delete', 'networkpolicy', 'only-friends']);
     const { spec } = await lab.json<{ spec: { clusterIP: string } }>(['get', 'service', 'web']);
     const answers = () => quietly(fetchFrom(spec.clusterIP, 80));

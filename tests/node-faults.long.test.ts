@@ -7,7 +7,7 @@ import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Kills processes of a node while it works. Afterwards nothing may exist twice, and nothing may be left over. */
+/** Kills a node's processes while they are busy. Afterwards there must be no duplicates and no leftovers. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 
@@ -26,14 +26,14 @@ interface SavedLab {
   };
 }
 
-/** The runtimes, and what only the command line of each engine contains. */
+/** The runtimes, each with a text that identifies its engine's command line. */
 const RUNTIMES = [
   { runtime: 'containerd', engineWords: 'containerd --config' },
   { runtime: 'docker', engineWords: '--exec-root=/run/docker' },
 ] as const;
 
 for (const { runtime, engineWords } of RUNTIMES) {
-  suite(`a node with ${runtime} whose processes are killed`, {
+  suite(`killing processes of a node with ${runtime}`, {
     skip: unavailable(),
     timeout: 1_200_000,
   }, () => {
@@ -110,11 +110,11 @@ for (const { runtime, engineWords } of RUNTIMES) {
     });
     after(() => lab.remove());
 
-    test('the kubelet, while pods start and while they end: the others are not touched', async () => {
+    test('killing the kubelet while pods start or terminate does not affect other pods', async () => {
       const steady = await containers('steady');
       await lab.kubectlOk(['create', 'deployment', 'busy', `--image=${TEST_IMAGE}`, `--replicas=${COUNT}`]);
       await eventually(
-        'the first ones start',
+        'the first pods start',
         async () => (await containers('busy')).length > 2,
         LONG_MS,
         100,
@@ -124,7 +124,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
       await assertNothingTwice('busy', COUNT);
       await lab.kubectlOk(['delete', 'deployment', 'busy', '--wait=false']);
       await eventually(
-        'the first ones end',
+        'the first pods terminate',
         async () => (await containers('busy')).length < 2 * COUNT,
         LONG_MS,
         100,
@@ -140,7 +140,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
       assert.deepEqual(await containers('steady'), steady);
     });
 
-    test('kubelet and engine, while an image is pulled: it is there once, and its pods run', async () => {
+    test('after the kubelet and the engine are killed during a pull, the image exists once and its pods run', async () => {
       const engine = (...words: string[]) =>
         lab.ok(['docker', 'node-1', '--', ...words], { timeoutMs: LONG_MS });
       const { plan } = JSON.parse(await readFile(join(lab.folder, 'lab.json'), 'utf8')) as SavedLab;
@@ -171,7 +171,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
       }
     });
 
-    test('the shim of a container: its pod runs again', async () => {
+    test("a pod runs again after its container's shim is killed", async () => {
       const before = await containers('steady');
       const first = before.find((line) => line.startsWith('k8s_web')) ?? '';
       // containerd has one shim for each pod, which has the id of its sandbox.
@@ -188,7 +188,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
       await assertNothingTwice('steady', 2);
     });
 
-    test('the engine: all pods run again, each once', async () => {
+    test('after the engine is killed, all pods run again without duplicates', async () => {
       await kill(engineWords);
       await eventually(
         'the engine answers again',

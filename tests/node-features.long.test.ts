@@ -7,7 +7,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** What tutorials do with nodes and pods, with every installed kubectl, in a lab that a file describes. */
+/** Tests the node and pod features that tutorials use, with every installed kubectl, in a lab created from a configuration file. */
 const kubectls = installedKubectls(['1.20', '1.27', '1.33']);
 const busybox = findBusybox();
 const WAIT_MS = 240_000;
@@ -68,7 +68,7 @@ const PODS = [
   }),
 ];
 
-suite('nodes as tutorials use them', { skip: unavailable(), timeout: 1_800_000 }, () => {
+suite('node features that tutorials use', { skip: unavailable(), timeout: 1_800_000 }, () => {
   const lab = new TestLab('lessons');
   const read = (path: string, name: string) => lab.kubectlOk(['get', 'pod', name, '-o', `jsonpath=${path}`]);
   const inPod = (name: string, ...words: string[]) => lab.kubectlOk(['exec', name, ...words]);
@@ -93,7 +93,7 @@ suite('nodes as tutorials use them', { skip: unavailable(), timeout: 1_800_000 }
   });
   after(() => lab.remove());
 
-  test('the file’s labels and folders are there, and a misspelt key is named', async () => {
+  test('labels and folders from the configuration file are applied, and a misspelt key is reported', async () => {
     assert.match(await lab.kubectlOk(['get', 'nodes', '-l', 'zone=a', '-o', 'name']), /node-1/);
     assert.equal(await lab.ok(['shell', 'node-1', '--', 'cat', '/lesson/page']), 'from the machine\n');
     await writeFile(join(lab.home, 'wrong.yaml'), 'driver: netns\nnods: 3\n');
@@ -102,7 +102,7 @@ suite('nodes as tutorials use them', { skip: unavailable(), timeout: 1_800_000 }
     assert.match(stderr, /nods/);
   });
 
-  test('kubelets take the flags of the file: pods, labels, taints, and manifests from a URL', async () => {
+  test('kubelets use the flags from the configuration file: pods, labels, taints, and manifests from a URL', async () => {
     const path = '{.status.allocatable.pods} {.metadata.labels.disk} {.spec.taints[0].key}';
     assert.equal(await lab.kubectlOk(['get', 'node', 'node-2', '-o', `jsonpath=${path}`]), '6 ssd dedicated');
     const onNode = { nodeName: 'node-2', tolerations: [{ operator: 'Exists' }] };
@@ -128,7 +128,7 @@ suite('nodes as tutorials use them', { skip: unavailable(), timeout: 1_800_000 }
     assert.match(await lab.kubectlOk(['get', 'pod', 'too-large']), /OutOfcpu/);
   });
 
-  test('a node whose kubelet does not register waits for its Node', async () => {
+  test('a kubelet that does not register itself waits for its Node object', async () => {
     assert.notEqual((await lab.kubectl(['get', 'node', 'node-3'])).code, 0);
     const node = {
       apiVersion: 'v1',
@@ -142,7 +142,7 @@ suite('nodes as tutorials use them', { skip: unavailable(), timeout: 1_800_000 }
     assert.match(await lab.kubectlOk(['get', 'nodes', '-l', 'made=by-hand']), /node-3/);
   });
 
-  test('containers share processes, mount images, and restart by their own rules', async () => {
+  test('containers share a process namespace, mount images, and follow their own restart rules', async () => {
     assert.match(await inPod('shared', '-c', 'looker', '--', 'ps'), /httpd/);
     assert.match(await inPod('files', '--', 'ls', '/other/www'), /index\.html/);
     await eventually(
@@ -205,10 +205,15 @@ suite('nodes as tutorials use them', { skip: unavailable(), timeout: 1_800_000 }
     const phase = () => lab.kubectl(['get', 'pod', 'own-node-1', '-o', 'jsonpath={.status.phase}']);
     await eventually('the API shows it', async () => (await phase()).stdout === 'Running', WAIT_MS, 1000);
     await lab.ok(['shell', 'node-1', '--', 'rm', '/etc/kubernetes/manifests/own.yaml']);
-    await eventually('it ends with its file', async () => (await phase()).code !== 0, WAIT_MS, 1000);
+    await eventually(
+      'the pod stops when its file is removed',
+      async () => (await phase()).code !== 0,
+      WAIT_MS,
+      1000,
+    );
   });
 
-  test('an image that was pushed to the lab’s registry runs by that name', async () => {
+  test('an image pushed to the lab’s registry can be run under that name', async () => {
     const { plan } = JSON.parse(readFileSync(join(lab.folder, 'lab.json'), 'utf8')) as {
       plan: { members: { kind: string; published: Record<string, number> }[] };
     };

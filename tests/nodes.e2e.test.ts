@@ -6,7 +6,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Tests the functions of a node for its pods with kubectl, on nodes that run containerd. */
+/** Tests the features that a node provides to its pods, using kubectl and nodes that run containerd. */
 const kubectls = installedKubectls(['1.33']);
 const busybox = findBusybox();
 
@@ -92,7 +92,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
   });
   after(() => lab.remove());
 
-  test('pods are in the cgroup of their QoS class, and do not get what is reserved', async () => {
+  test('pods are in the cgroup of their QoS class, and cannot use reserved resources', async () => {
     assert.match(
       await lab.kubectlOk(['exec', 'web', '--', 'cat', '/proc/1/cgroup']),
       /kubepods\/burstable\/pod/,
@@ -101,7 +101,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.equal(await lab.kubectlOk(['get', 'node', 'node-1', '-o', path]), '3800m');
   });
 
-  test("a pod that mounts the whole machine finds none of the lab's keys", async () => {
+  test("a pod that mounts the node's root folder cannot find any of the lab's keys", async () => {
     const find = [
       'find',
       `/machine${lab.home}`,
@@ -117,7 +117,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.equal(await lab.kubectlOk(['exec', 'collector', '--', ...find]), '');
   });
 
-  test("what a pod or a shell writes on a node stays there, and is not the machine's", async () => {
+  test('files that a pod or a shell writes stay on the node, and do not appear on the host', async () => {
     const file = join(lab.home, 'written');
     await lab.kubectlOk(['exec', 'collector', '--', 'sh', '-c', `echo pod > /machine${file}`]);
     assert.equal(
@@ -127,7 +127,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.equal(existsSync(file), false);
   });
 
-  test('the nodes run containerd without being asked to', async () => {
+  test('the nodes run containerd by default', async () => {
     const version = '{.items[0].status.nodeInfo.containerRuntimeVersion}';
     assert.match(await lab.kubectlOk(['get', 'nodes', '-o', `jsonpath=${version}`]), /^containerd:\/\//);
   });
@@ -139,7 +139,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.deepEqual([code, stdout], [7, 'in']);
   });
 
-  test('the usual docker client shows and enters containers, and copies their files', async () => {
+  test('the standard docker client lists and enters containers, and copies their files', async () => {
     const docker = (...words: string[]) => lab.kubelab(['docker', 'node-1', '--', ...words], { input: 'in' });
     const { stdout: names } = await docker('ps', '--filter', 'name=k8s_c_web_', '--format', '{{.Names}}');
     assert.match(names, /^k8s_c_web_default_[0-9a-f-]{36}_0\n$/);
@@ -169,7 +169,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.deepEqual([(await mount('admin')).code === 0, (await mount('web')).code === 0], [true, false]);
   });
 
-  test('the end of the input reaches a container that is attached to', async () => {
+  test('an attached container sees the end of its input', async () => {
     const words = ['run', 'reader', '-i', '--rm', '--restart=Never', '--quiet', `--image=${TEST_IMAGE}`];
     const { stdout } = await lab.kubectl([...words, '--', 'sh', '-c', 'sleep 2; cat; echo end'], {
       input: 'in\n',
@@ -177,7 +177,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.equal(stdout, 'in\nend\n');
   });
 
-  test('a command that ends before kubectl attaches still gives its output, once', async () => {
+  test('a command that exits before kubectl attaches still prints its output exactly once', async () => {
     const words = ['run', 'hello', '-i', '--rm', '--restart=Never', '--quiet', `--image=${TEST_IMAGE}`];
     const { code, stdout } = await lab.kubectl([...words, '--', 'sh', '-c', 'echo hello; exit 3'], {
       input: '',
@@ -197,7 +197,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.equal(await read('{.status.containerStatuses[0].restartCount}', 'web'), '0');
   });
 
-  test('the kernel holds a pod to its limits as a whole', async () => {
+  test('the kernel enforces pod-level limits', async () => {
     const reason = () => read('{.status.containerStatuses[0].state.terminated.reason}', 'hog');
     await eventually('it is killed', async () => (await reason()) === 'OOMKilled', 60_000);
   });
@@ -209,7 +209,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     await eventually('the processes', async () => (await shown()).includes('httpd'), 60_000);
   });
 
-  test('the previous run’s log, and the files that collectors read', async () => {
+  test('the previous container’s log is available, and so are the log files that collectors read', async () => {
     await eventually(
       'a second run',
       async () => Number(await read('{.status.containerStatuses[0].restartCount}', 'crash')) > 0,
@@ -234,7 +234,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     );
   });
 
-  test('a pod that writes more than its volume may hold is evicted', async () => {
+  test("a pod that exceeds its volume's size limit is evicted", async () => {
     await eventually(
       'the eviction',
       async () => (await read('{.status.reason}', 'writer')) === 'Evicted',
@@ -243,8 +243,8 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.match(await read('{.status.message}', 'writer'), /EmptyDir volume "d" exceeds the limit "10Mi"/);
   });
 
-  test('a manifest in the node’s folder runs without being asked for, and ends with its file', async () => {
-    // Runs within the node, as people edit files there.
+  test('a manifest in the node’s folder runs as a static pod, which stops when the file is removed', async () => {
+    // This runs inside the node, where users would edit the file.
     const inNode = (script: string, input = '') =>
       lab.kubectlOk(['exec', '-i', 'collector', '--', 'sh', '-c', script], { input });
     await inNode('cat > /manifests/own.yaml', JSON.stringify(pod('own', {})));
@@ -263,7 +263,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     );
   });
 
-  test('what a pod has said is told with all the others’ words, also when it is gone', async () => {
+  test('logs --all includes the output of a pod that has been deleted', async () => {
     const talk = ['sh', '-c', 'echo "before it went"; sleep 1000'];
     await lab.kubectlOk(['run', 'gone', `--image=${TEST_IMAGE}`, '--command', '--', ...talk]);
     await lab.kubectlOk(['wait', '--for=condition=Ready', 'pod/gone', '--timeout=60s']);
@@ -272,7 +272,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.match(log, /^\S+Z default\/gone gone before it went\n$/);
   });
 
-  test('a container that would be less confined than it asks for says why it waits', async () => {
+  test('a container that asks for unsupported isolation does not start, and its status explains why', async () => {
     const input = JSON.stringify(pod('remapped', {}, { hostUsers: false }));
     await lab.kubectlOk(['apply', '-f', '-'], { input });
     const waiting = '{.status.containerStatuses[0].state.waiting.message}';
@@ -283,7 +283,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     );
   });
 
-  test('a node that is stopped ends its pods first, with the reason', async () => {
+  test('stopping a node first terminates its pods, and records the reason', async () => {
     await lab.ok(['stop', 'node-1']);
     assert.equal(await read('{.status.phase} {.status.reason}', 'web'), 'Failed Terminated');
   });

@@ -5,7 +5,7 @@ import { longTest, test } from '@kubelab/component-base/testing';
 import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from './support/clone.ts';
 import { execute, must, TestLab } from './support/lab.ts';
 
-/** Each Node with an npm that comes with it, or came with its distribution's package. */
+/** Each Node.js version, with the npm version that it or its distribution package ships with. */
 const VERSIONS = [
   ['18.20.8', '10.8.2', test],
   ['18.19.0', '9.2.0', longTest],
@@ -20,7 +20,7 @@ for (const [node, npm, declare] of VERSIONS)
     const clone = join(lab.home, 'My Projects', 'kube lab');
     await writeFreshClone(clone);
     const programs = await installNodeAndNpm(join(lab.home, 'programs'), node, npm);
-    // The variables of the npm that runs the tests are not those of a user's shell.
+    // A user's shell does not have the variables of the npm that runs the tests.
     const unset = Object.keys(process.env)
       .filter((name) => /^(npm_(?!config_(registry|cache)$)|NODE$|NODE_COMPILE_CACHE$)/.test(name))
       .flatMap((name) => ['-u', name]);

@@ -10,7 +10,7 @@ import type { Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { labTraces } from './support/traces.ts';
 
-/** A node with containers joins from another machine: a network namespace that shares only a cable with this one. */
+/** A node with containers joins from another machine, which is simulated by a network namespace with one veth link to the host. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 const MACHINE = ownName('kubelab-test-machine');
@@ -82,7 +82,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await lab.kubectlOk(['wait', '--for=condition=Ready', 'pod', '-l', 'app=web', '--timeout=120s']);
   });
 
-  test('pods reach each other, untranslated and with packets of every size', async () => {
+  test('pods reach each other without NAT, with packets of every size', async () => {
     const { items } = await lab.json<{ items: Pod[] }>(['get', 'pods', '-l', 'app=web']);
     const ipOf = (name: string) => items.find(({ metadata }) => metadata.name === name)?.status.podIP ?? '';
     for (const [from, to] of [
@@ -107,7 +107,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
       });
   });
 
-  test('when it dies its pods move, and it comes back', async () => {
+  test('when it dies, its pods move, and it can rejoin', async () => {
     const image = `--image=${TEST_IMAGE}`;
     await lab.kubectlOk(['create', 'deployment', 'moving', image, '--replicas=4']);
     await lab.kubectlOk(['rollout', 'status', 'deployment/moving', '--timeout=120s']);
@@ -143,7 +143,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await ip(`-n ${MACHINE} route add ${subnet} via ${HERE}`);
     await eventually('this machine reaches both', async () => (await reaches()).every(Boolean), 60_000);
     assert.deepEqual(await reaches(...neighbour), [false, false]);
-    // With an exception in the lab's rules the same requests succeed, so nothing else has blocked them.
+    // With an exception in the lab's rules the same requests succeed, which proves that those rules blocked them.
     const chain = `ip kubelab_${lab.name.replaceAll('-', '_')} inbound`;
     assert.equal((await execute('nft', [`insert rule ${chain} iifname "${CABLE}" return`])).code, 0);
     await eventually('it reaches both', async () => (await reaches(...neighbour)).every(Boolean), 60_000);
@@ -152,7 +152,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
   test('it is removed from the lab, and leaves nothing on its machine', async () => {
     await lab.ok(['remove', FAR]);
     assert.equal((await lab.kubectl(['get', 'node', FAR])).code, 1);
-    await eventually('the lab has ended the link', async () => {
+    await eventually('the lab has removed the link', async () => {
       const { stdout } = await execute('ip', ['-n', `kubelab-${lab.name}`, 'link', 'show', 'type', 'vxlan']);
       return stdout.trim() === '';
     });

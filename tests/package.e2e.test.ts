@@ -23,7 +23,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  test('createLab brings up a lab, drives it, records it and ends it', async () => {
+  test('createLab starts, controls, records and removes a lab', async () => {
     await writeFile(
       join(folder, 'lab.js'),
       `import { createLab } from 'kubelab';
@@ -38,13 +38,13 @@ suite('the installed package', { timeout: 600_000 }, () => {
     assert.deepEqual([faults.map(({ members }) => members), history.last > 1], [[['node-1']], true]);
   });
 
-  test('its programs for envtest run a cluster', async (t) => {
+  test('its envtest programs run a cluster', async (t) => {
     const words = [`XDG_CACHE_HOME=${folder}/cache`, join('node_modules', '.bin', 'kubelab'), 'envtest'];
     const { admin } = await startEnvtest(t, (await run('env', [...words, '--controllers'])).trimEnd());
     assert.equal((await admin.list(Node)).items.length, 1);
   });
 
-  test('its command knows its components, and calls itself by its name', async () => {
+  test('its command runs the components, and prints its own installed name', async () => {
     const command = join('node_modules', '.bin', 'kubelab');
     assert.match(await run(command, ['etcd-lite', '--help']), /^Usage: kubelab etcd-lite/);
     assert.match(await run(command, ['completion', 'fish']), /^complete -c kubelab/m);
@@ -56,7 +56,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
         join(folder, 'node_modules/kubelab/dist/lesson-sources/packages/api/src/selectors/labels.ts'),
       ),
     );
-    // A component receives the words after its name.
+    // A component receives the arguments after its name.
     await assert.rejects(run(command, ['lb', '--lisen=x']), /unknown flag: --lisen/);
   });
 });

@@ -143,7 +143,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     await lab.remove();
   });
 
-  test('no value of a Secret, no token and no key is in the file, which only its owner may read', async () => {
+  test('the file contains no Secret values, tokens or keys, and only its owner can read it', async () => {
     const html = await readFile(file, 'utf8');
     const text = html + unpackedText(html);
     for (const value of planted) assert.ok(!text.includes(value) && !text.includes(base64(value)), value);
@@ -174,7 +174,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     });
     after(() => browser?.close());
 
-    test('the board shows the dead node and its stopwatch, and has no button that acts', async () => {
+    test('the board shows the dead node and its stopwatch, and has no action buttons', async () => {
       await sees('[data-node=node-2]', 'down');
       await sees('.watch[data-over=true]', /node-2 killed[^]*Pods evicted\d[^]*New pods ready\d/);
       for (const hash of [
@@ -196,7 +196,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       }
     });
 
-    test('it says why, who wrote what, what it caused, what the scheduler thought, what was logged and what is missing', async () => {
+    test('it shows explanations, writers, traces, scheduling decisions, logs and what is missing', async () => {
       await sees('.explanation', 'needs the Secret absent');
       const pod = must(recording.placements.find(({ node }) => node === 'node-1')?.pod);
       await go(`#/objects/-/v1/pods/${pod}?tab=why`);
@@ -222,7 +222,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       await page.click('button:text-is("End")');
     });
 
-    test("users' text stays text", async () => {
+    test('user-provided text is escaped', async () => {
       await go('#/objects/example.com/v1/widgets');
       await sees('td', '</script><script>globalThis.ran = 1</script><img');
       await go('#/objects/example.com/v1/widgets/default/one?tab=yaml');
@@ -230,7 +230,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       assert.equal(await page.evaluate('globalThis.ran'), undefined);
     });
 
-    test('REC-2 at 50 random revisions it equals the exact lists of all kinds', async () => {
+    test('REC-2 it matches the exact lists of all kinds at 50 random revisions', async () => {
       const { resources } = await discover(client);
       const paths = resources
         .filter(({ verbs, group }) => verbs.has('watch') && group !== 'events.k8s.io')
@@ -278,7 +278,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       assert.ok(count > 1000, `${count} objects were compared`);
     });
 
-    test('it has asked for nothing outside of the file, and is not allowed to', async () => {
+    test('it makes no requests outside the file, and is not allowed to', async () => {
       assert.deepEqual(problems, []);
       const policy = await page.locator('meta[http-equiv=Content-Security-Policy]').getAttribute('content');
       assert.match(
@@ -288,7 +288,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     });
   });
 
-  test("a file of the user's is not written over, and a wrong size is refused", async () => {
+  test("the user's own files are not overwritten, and an invalid size is rejected", async () => {
     const mine = join(lab.home, 'mine.html');
     await writeFile(mine, 'mine');
     for (const words of [[mine], [lab.home], [file, '--max-size=3']])
@@ -296,7 +296,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     assert.equal(await readFile(mine, 'utf8'), 'mine');
   });
 
-  test('without a majority the last member gives the objects, and the file says what it lacks', async () => {
+  test('without a quorum, the objects come from the last etcd member, and the file lists what is missing', async () => {
     await lab.ok(['pause', 'etcd-1']);
     await lab.ok(['kill', 'etcd-2']);
     const halfDead = await recordLab(lab);
@@ -311,7 +311,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     );
   });
 
-  test("a lab that is stopped is read from the store's files", async () => {
+  test("a stopped lab is recorded from etcd's files", async () => {
     await lab.ok(['stop']);
     const stopped = await recordLab(lab, '--logs=false');
     assert.match(
@@ -351,7 +351,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       'node-1',
     ]);
     await eventually(
-      'the lab has ended with its process',
+      'the lab has stopped with its process',
       async () => !(await readdir(lab.home)).includes(`${lab.name}-b`),
       WAIT_MS,
     );

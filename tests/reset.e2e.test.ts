@@ -50,7 +50,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
   });
   after(() => lab.remove());
 
-  test('pods that are unchanged go on running, unless all are to start again', async () => {
+  test('unchanged pods keep running, unless --restart-pods is given', async () => {
     const pods = await versions(`${CORE}/pods`);
     await lab.ask('PATCH', `${APPS}/deployments/web`, { spec: { replicas: 9 } });
     await eventually(
@@ -78,7 +78,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
           if (version < (newest.get(metadata?.name) ?? 0)) wentBack.push(`${path}/${metadata?.name}`);
           newest.set(metadata?.name, version);
         });
-        // The library leaves it to its user to start again after an error.
+        // The library expects its caller to restart the informer after an error.
         const again = () => setTimeout(() => void (isOver || informer.start().catch(again)), 200);
         informer.on('error', again);
         await informer.start();
@@ -115,7 +115,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     (t) => checkInformers(t, (round) => round % 3 !== 0),
   );
 
-  test('a definition that gets a generation for the second time is served with its new schema', async () => {
+  test('a CRD is served with its new schema even if a reset has made it reuse a generation', async () => {
     for (const field of ['first', 'second']) {
       const { spec } = definitionOf('Tab', { properties: { [field]: { type: 'string' } } });
       await lab.ask('PATCH', `${DEFINITIONS}/tabs.stable.example.com`, { spec });
@@ -130,7 +130,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     }
   });
 
-  test('a reset that is killed halfway is finished by the next, and two at once take turns', async () => {
+  test('a reset that is killed halfway is finished by the next one, and two concurrent resets run in turn', async () => {
     await lab.ask('PATCH', `${APPS}/deployments/web`, { spec: { replicas: 30 } });
     await eventually(
       'the new pods exist',
@@ -142,7 +142,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     });
     const ended = once(child, 'close');
     await eventually(
-      'objects go',
+      'objects are being deleted',
       async () => (await lab.list(`${APPS}/deployments`)).length === 0,
       WAIT_MS,
       1,
@@ -153,40 +153,40 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     await lab.assertContents(saved, 'after a killed reset');
   });
 
+  prerequisite('added nodes are removed, and a removed node is restored with its volume data', async () => {
+    const nodeOf = async (pod: string) =>
+      (await lab.ask<{ spec: { nodeName: string } }>('GET', `${CORE}/pods/${pod}`)).spec.nodeName;
+    const node = await nodeOf('db-0');
+    const volumes = join(lab.folder, 'data', node, 'kubelet/volumes');
+    const file = join(volumes, (await readdir(volumes))[0] ?? '', 'rows');
+    await writeFile(file, 'one');
+    await lab.ok(['save', 'shop']);
+    await lab.ok(['up', '--nodes=3']);
+    await lab.ok(['remove', node, '--force', '--delete-data']);
+    await reset('after nodes have changed');
+    const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
+    assert.deepEqual(nodes.map(({ name, state }) => `${name} ${state}`).toSorted(), [
+      'node-1 running',
+      'node-2 running',
+    ]);
+    assert.equal(await readFile(file, 'utf8'), 'one');
+  });
+
   prerequisite(
-    'nodes that were added go, and one that was removed is back with the files of its claim',
+    '"before-reset" undoes a reset, and is not overwritten by a reset that changes nothing',
     async () => {
-      const nodeOf = async (pod: string) =>
-        (await lab.ask<{ spec: { nodeName: string } }>('GET', `${CORE}/pods/${pod}`)).spec.nodeName;
-      const node = await nodeOf('db-0');
-      const volumes = join(lab.folder, 'data', node, 'kubelet/volumes');
-      const file = join(volumes, (await readdir(volumes))[0] ?? '', 'rows');
-      await writeFile(file, 'one');
-      await lab.ok(['save', 'shop']);
-      await lab.ok(['up', '--nodes=3']);
-      await lab.ok(['remove', node, '--force', '--delete-data']);
-      await reset('after nodes have changed');
-      const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
-      assert.deepEqual(nodes.map(({ name, state }) => `${name} ${state}`).toSorted(), [
-        'node-1 running',
-        'node-2 running',
-      ]);
-      assert.equal(await readFile(file, 'utf8'), 'one');
+      await lab.ask('POST', `${CORE}/configmaps`, { metadata: { name: 'later' } });
+      assert.match(await reset('with an undo'), /To undo this reset, run ".*reset before-reset/);
+      assert.doesNotMatch(await reset('a second time'), /undo/);
+      await lab.ok(['reset', 'before-reset']);
+      await lab.ask('GET', `${CORE}/configmaps/later`);
+      await lab.ok(['reset', 'before-reset']);
+      await lab.assertContents(saved, 'after the undo was undone');
     },
   );
 
-  prerequisite('a reset is undone by "before-reset", which a reset that changes nothing keeps', async () => {
-    await lab.ask('POST', `${CORE}/configmaps`, { metadata: { name: 'later' } });
-    assert.match(await reset('with an undo'), /To undo this reset, run ".*reset before-reset/);
-    assert.doesNotMatch(await reset('a second time'), /undo/);
-    await lab.ok(['reset', 'before-reset']);
-    await lab.ask('GET', `${CORE}/configmaps/later`);
-    await lab.ok(['reset', 'before-reset']);
-    await lab.assertContents(saved, 'after the undo was undone');
-  });
-
   longTest(
-    'saves go into a backup, and a reset without a name brings a stopped lab back to how it was when first ready',
+    'backups include saves, and a reset without a name restores a stopped lab to its first ready state',
     async (t) => {
       const copy = new TestLab('resetcopy');
       t.after(() => copy.remove());
@@ -202,11 +202,11 @@ suite('saves and resets', { timeout: 900_000 }, () => {
       );
       assert.match((await lab.kubelab(['save', 'stopped'])).stderr, /the lab's etcd is not responding/);
       await lab.ok(['reset']);
-      await lab.assertContents(firstReady, 'as when first ready');
+      await lab.assertContents(firstReady, 'after a reset to first-ready');
     },
   );
 
-  test('a save that is missing or has an impossible name is refused in a sentence', async () => {
+  test('a missing save or an invalid save name gives a clear error', async () => {
     const refusal = async (...words: string[]) => {
       const { code, stderr } = await lab.kubelab(words);
       assert.equal(code, 2, stderr);
@@ -218,7 +218,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     assert.match(await refusal('restore', 'shop'), /is a save, not a backup file: .*reset shop/);
     await lab.ok(['saves', '--delete', 'shop']);
     assert.match(await refusal('reset', 'shop'), /no save "shop"/);
-    // A lab of an earlier version has no such folder, and "up" must not take its present state for the first.
+    // A lab from an earlier version has no such folder, and "up" must not save its current state as "first-ready".
     await rm(join(lab.folder, 'images/saves'), { recursive: true });
     await lab.ok(['up']);
     assert.match(await refusal('reset'), /no "first-ready" save: an earlier version/);

@@ -7,7 +7,7 @@ import { SavedLab, WAIT_MS } from './support/saved-lab.ts';
 const SEED = Number(process.env.SEED ?? 1);
 const ROUNDS = Number(process.env.ROUNDS ?? 100);
 
-test(`after each of ${ROUNDS} rounds of random damage a reset gives the saved objects`, {
+test(`a reset restores the saved objects after each of ${ROUNDS} rounds of random damage`, {
   timeout: 1_800_000,
 }, async (t) => {
   const lab = new SavedLab('damage');
@@ -28,7 +28,7 @@ test(`after each of ${ROUNDS} rounds of random damage a reset gives the saved ob
       ...some(OF_MEMBERS, [0, 0, 1]),
     ];
     const what = `in round ${round} of SEED=${SEED}: ${damages.map(([name]) => name).join(', ')}`;
-    // One damage may have taken away what the next would harm, but the first always meets the saved lab.
+    // One kind of damage may remove the target of the next, but the first always finds the lab as it was saved.
     for (const [index, [, damage]] of damages.entries())
       await (index === 0 ? damage(lab, pick) : damage(lab, pick).catch(String));
     const { code, stderr } = await lab.kubelab(['reset', 'shop'], { timeoutMs: 2 * WAIT_MS });

@@ -9,7 +9,7 @@ import { ROOT } from './support/lab.ts';
 const SAMPLE = join(ROOT, 'docs/node-death.html');
 const browserPath = findBrowser();
 
-test('the sample recording has no copy of a font or a licence of others', () => {
+test('the sample recording embeds no third-party fonts or licences', () => {
   assert.doesNotMatch(
     readFileSync(SAMPLE, 'utf8'),
     /@font-face|Permission is hereby granted|__preactattr|YAMLParseError/,
@@ -36,7 +36,11 @@ test('the sample recording shows its dead node, with the installed libraries', {
     });
   });
   await page.goto(pathToFileURL(SAMPLE).href);
-  assert.deepEqual(problems, [], 'after an update of a library, "npm run screenshots" makes the sample anew');
+  assert.deepEqual(
+    problems,
+    [],
+    'after updating a library, regenerate the sample with "npm run screenshots"',
+  );
   await page.locator('[data-node=node-2]', { hasText: 'down' }).waitFor({ timeout: 120_000 });
   await page.getByRole('button', { name: 'Play' }).click();
   await page.locator('[data-node=node-2]', { hasNotText: 'down' }).waitFor({ timeout: 120_000 });

@@ -6,7 +6,7 @@ import { HollowLab } from './support/hollow-lab.ts';
 const lab = new HollowLab('shared');
 after(() => lab.remove());
 
-test('of six nodes in one process, one is killed, one paused and one cut off, and the others go on', async () => {
+test('when one of six nodes in a process is killed, one paused and one cut off, the others keep running', async () => {
   await lab.up(6);
   await lab.ok(['kill', 'node-1']);
   await Promise.all([lab.ok(['pause', 'node-2']), lab.ok(['cut', 'node-3'])]);
@@ -18,7 +18,7 @@ test('of six nodes in one process, one is killed, one paused and one cut off, an
   );
   assert.equal(new Set(nodes.slice(1).map(({ pid }) => pid)).size, 1);
 
-  // Renewals that were under way have arrived when a later one of another node has.
+  // Once another node has renewed its Lease again, any renewals that were in flight have arrived.
   await lab.renews('node-4');
   const silent = ['node-1', 'node-2', 'node-3'];
   const renewTimes = () => Promise.all(silent.map((name) => lab.renewTime(name)));

@@ -105,7 +105,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     },
   );
 
-  test('the trace of the Deployment is a waterfall whose steps name their files', async () => {
+  test("the Deployment's trace is shown as a waterfall, with the source file of each step", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=trace');
     const sandboxes = page.locator('.waterfall li', { hasText: 'makes the sandbox' });
     await soon('six sandboxes are shown', async () => (await sandboxes.count()) === 6);
@@ -120,7 +120,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await go('#/board');
   });
 
-  test('six pods are seen; their node is killed by a click, and they come back with their times', async (t) => {
+  test('killing a node from the board moves its pods, and shows how long each stage took', async (t) => {
     await soon(
       'six pods are on the board',
       async () => (await page.locator('.node .cell.tone-ready').count()) === 6,
@@ -145,7 +145,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await allNodesBack();
   });
 
-  /** Reads and writes the editor's text in one step, because the page renews a text that nobody has edited. */
+  /** Reads and writes the editor's text in one step, because the dashboard refreshes the text until it has been edited. */
   const editReplicas = (count: number) =>
     page.getByLabel('YAML').evaluate((area: { value: string; dispatchEvent(event: Event): void }, to) => {
       area.value = area.value.replace(/^ {2}replicas: .*/m, `  replicas: ${to}`);
@@ -153,7 +153,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
       return area.value;
     }, count);
 
-  test("a wrong value of a Deployment is refused with the server's own words at its line", async () => {
+  test("an invalid value in a Deployment is rejected, and the server's message points to its line", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
     const text = await editReplicas(-1);
     const line = text.split('\n').indexOf('  replicas: -1') + 1;
@@ -173,10 +173,12 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     });
   });
 
-  test('an edit keeps what others write meanwhile, and asks where both have changed the same', async () => {
+  test('an edit is merged with concurrent changes, and asks what to keep if they conflict', async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
     const area = page.getByLabel('YAML');
-    await soon('the text is that of now', async () => (await area.inputValue()).includes('  replicas: 5'));
+    await soon('the editor shows the current object', async () =>
+      (await area.inputValue()).includes('  replicas: 5'),
+    );
     await editReplicas(6);
     await lab.kubectlOk(['annotate', 'deployment', 'web', 'team=night']);
     await page.click('text=Dry run');
@@ -196,7 +198,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   });
 
   test(
-    'a terminal opens when its container runs, and is styled within the content policy',
+    'a terminal opens once its container runs, without violating the Content Security Policy',
     needsContainers,
     async () => {
       const name = 'late';
@@ -217,7 +219,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     },
   );
 
-  test('logs are followed over a restart of the container', needsContainers, async () => {
+  test('logs are followed across a container restart', needsContainers, async () => {
     const script = 'echo "begins <b>bold</b>"; sleep 2; echo ends; sleep 1';
     const overrides = {
       spec: { containers: [{ name: 'talk', image: TEST_IMAGE, command: ['sh', '-c', script] }] },
@@ -225,12 +227,12 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await lab.kubectlOk(['run', 'talk', `--image=${TEST_IMAGE}`, `--overrides=${JSON.stringify(overrides)}`]);
     await go('#/objects/-/v1/pods/default/talk?tab=logs');
     await soon(
-      'the second run is heard',
+      'the log shows the second run',
       async () => (await page.locator('.log-box').innerText()).split('begins <b>bold</b>').length > 2,
     );
   });
 
-  test('the time bar shows what a list at that revision holds', async () => {
+  test('the time bar shows the same pods as a list request at that revision', async () => {
     await go('#/board');
     await page.waitForSelector('[data-node]');
     const scaledMs = performance.now();
@@ -256,7 +258,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await page.click('text=Live');
   });
 
-  test('"Save" makes a save, and "Go back here" brings the objects of an earlier moment back', async () => {
+  test('"Save" creates a save, and "Go back here" restores the objects from an earlier moment', async () => {
     const uids = async () =>
       sorted(
         (await pods()).flatMap(({ metadata }) =>
@@ -290,7 +292,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     assert.equal(await uids(), before);
   });
 
-  test('a node without its cable is given up, and is back when the cable is', async (t) => {
+  test('a node that is cut off becomes NotReady, and recovers when it is reconnected', async (t) => {
     const stages = await lab.ok(['cut', 'node-2', '--watch']);
     t.diagnostic(stages);
     assert.match(stages, /node-2 cut off\n[^]*Node NotReady +\d/);
@@ -300,7 +302,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await allNodesBack();
   });
 
-  test('a dashboard that was away says so, and goes on by itself', async () => {
+  test('the dashboard reports that its server is down, and reconnects automatically', async () => {
     await lab.ok(['kill', 'dashboard-1']);
     await page.waitForSelector('text=is not responding');
     await lab.ok(['start', 'dashboard-1']);
@@ -310,7 +312,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   });
 
   longTest(
-    "the empty board starts the demo, whose page shows the death of the counter's node and the recovery",
+    "the empty board starts the demo, which shows the counter's node failing and the recovery",
     needsContainers,
     async () => {
       await lab.kubectlOk(['delete', 'deployments,services,pods', '--all', '--now', '--wait=false']);
@@ -338,7 +340,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
         "fetch('visit').then((answer) => answer.json())",
       );
       assert.ok(counter.count > before, `${counter.count} follows ${before}`);
-      // The dead node's pods must not keep the namespace.
+      // The dead node's pods must not block the deletion of the namespace.
       await lab.ok(['demo', '--remove']);
       assert.deepEqual(problems, []);
     },

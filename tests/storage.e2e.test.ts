@@ -92,18 +92,18 @@ suite('claims of the default class', { skip: !isPossible, timeout: 300_000 }, ()
     },
   );
 
-  test('keep their node in the lab, until their data is given up with it', async () => {
+  test('block the removal of their node, unless --delete-data is given', async () => {
     const [first] = await ready(2);
     const node = first?.spec.nodeName ?? '';
     const refused = await lab.kubelab(['remove', node]);
     assert.equal(refused.code, 2);
     assert.match(refused.stderr, /the data of default\/www-web-\d.* is only on node-\d/);
     await lab.ok(['remove', node, '--delete-data'], { timeoutMs: 120_000 });
-    // The StatefulSet has a new claim for the lost one.
+    // The StatefulSet has replaced the lost claim with a new one.
     assert.ok((await ready(2)).every(({ spec }) => spec.nodeName !== node));
   });
 
-  test('are named when their data goes with the lab', async () => {
+  test('are listed when down deletes their data', async () => {
     assert.match(await lab.ok(['down']), /^including the data of default\/www-web-0, default\/www-web-1$/m);
   });
 });

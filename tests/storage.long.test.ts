@@ -6,7 +6,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, ROOT, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Volumes as devices, and those of a CSI driver while they are in use. */
+/** Tests block volumes, and CSI volumes while they are in use. */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
 const busybox = findBusybox();
 const DRIVER = 'folders.example.org';
@@ -83,7 +83,7 @@ suite('volumes in use', { skip: unavailable() }, () => {
     await lab.ok(['load', archive], { timeoutMs: 300_000 });
   });
 
-  test('a claim of the lab’s own class is a device that grows with it', async () => {
+  test('a claim of the lab’s storage class provides a block device that can be expanded', async () => {
     await apply(claim('raw', 'Block', 'standard', '8Mi') + pod('raw', AS_DEVICE));
     await isReady('raw');
     assert.equal(await sizeIn('raw'), 8 * 1024 ** 2);
@@ -97,7 +97,7 @@ suite('volumes in use', { skip: unavailable() }, () => {
     );
   });
 
-  test('a CSI driver gives devices, grows what is mounted and tells how full it is', async () => {
+  test('a CSI driver provides block devices, expands mounted volumes and reports their usage', async () => {
     const driver = spawn(
       join(ROOT, 'kubelab'),
       [
@@ -131,7 +131,7 @@ spec: {attachRequired: false}`);
       await apply(disk('files', 'Filesystem') + mounted + disk('device', 'Block') + pod('device', AS_DEVICE));
       await isReady('files', 'device');
       assert.ok((await sizeIn('device')) > 0);
-      // As the driver's own resizer does it, once the disk is larger.
+      // Do what the driver's resizer would do after it has expanded the disk.
       await lab.kubectlOk(['patch', 'pv', 'files', '-p', '{"spec":{"capacity":{"storage":"2Gi"}}}']);
       await eventually(
         'the claim has its new size',
@@ -143,7 +143,7 @@ spec: {attachRequired: false}`);
         1000,
       );
       await eventually(
-        'the kubelet tells the new size',
+        'the kubelet reports the new size',
         async () => {
           const text = await lab.kubectlOk(['get', '--raw', '/api/v1/nodes/node-1/proxy/metrics']);
           const name =

@@ -85,7 +85,7 @@ suite('streams to real containers', { skip: unavailable(), timeout: 600_000 }, (
   });
   after(() => lab.remove());
 
-  test('a log comes whole, however long its lines are', async () => {
+  test('a log arrives complete, even with very long lines', async () => {
     await lab.kubectlOk(['wait', '--for=jsonpath={.status.phase}=Succeeded', 'pod/talker', '--timeout=60s']);
     for (let i = 0; i < 3; i++) {
       const log = await lab.kubectlOk(['logs', 'talker']);
@@ -140,7 +140,7 @@ suite('streams to real containers', { skip: unavailable(), timeout: 600_000 }, (
 
     const said = new Sink();
     const socket = await new Attach(config).attach('default', 'clock', 'c', said, null, null, false);
-    await eventually('the process is heard', () => said.text.includes('tick'), 30_000);
+    await eventually('the output of the process arrives', () => said.text.includes('tick'), 30_000);
     socket.close();
 
     const server = createServer((client) => {
@@ -153,14 +153,14 @@ suite('streams to real containers', { skip: unavailable(), timeout: 600_000 }, (
     server.close();
   });
 
-  test('the API server leads to pods, Services and nodes', async () => {
+  test('the API server proxies to pods, Services and nodes', async () => {
     const raw = (path: string) => lab.kubectlOk(['get', '--raw', `/api/v1/${path}`]);
     assert.equal(await raw('namespaces/default/pods/web:9090/proxy/'), 'kubelab\n');
     assert.match(await raw('namespaces/default/services/web:http/proxy/cgi-bin/who'), /^web /);
     assert.equal(await raw('nodes/node-1/proxy/healthz'), 'ok');
   });
 
-  test('kubectl top tells what nodes and containers use', async () => {
+  test('kubectl top shows the usage of nodes and containers', async () => {
     const shows = (args: string[], row: RegExp) =>
       eventually(
         `kubectl top ${args.join(' ')} has its row`,

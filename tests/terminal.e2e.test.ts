@@ -13,7 +13,7 @@ import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
-/** Every command as people run it: at a terminal, by a user who is not root, in folders with spaces, on a small lab of containers. */
+/** Runs every command on a terminal, as a non-root user, in folders with spaces in their names, on a small lab of containers. */
 const LAB = ownName('terminal');
 const JOINED = ownName('joined');
 const LESSONS = ownName('lessons');
@@ -42,7 +42,7 @@ async function typed(line: string, expected: RegExp, input?: string): Promise<st
 const labFolder = () => join(user.home, '.kubelab', LAB);
 const written = (file: string) => readFileSync(join(user.checkout, file), 'utf8');
 
-/** By command, in the order in which they run. */
+/** One step for each command, in the order in which they run. */
 const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   version: () => typed('./kubelab version; ./kubelab help 2>&1 | head -n 1', /^kubelab/),
   completion: () => typed('./kubelab completion bash | tail -n 1', /^complete /),
@@ -53,7 +53,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
     );
     seen.registry = /docker push localhost:(\d+)/.exec(shown)?.[1] ?? '';
   },
-  // What it finds wrong depends on the machine.
+  // The problems that it finds depend on the machine.
   doctor: () => typed('lab doctor; test $? -le 1', /This machine can run a lab|Problems to fix/),
   labs: () => typed('./kubelab labs', new RegExp(`${LAB} +docker +running`)),
   async status() {
@@ -125,7 +125,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   stop: () => typed('lab stop scheduler-1', /stopped/),
   start: () => typed('lab start scheduler-1', /started/),
   async cut() {
-    // The page writes the first mark of a cut, and the command the next.
+    // The dashboard writes the first marker file for a cut, and the command writes the next one.
     await checkControl(seen.page, 'scheduler-1');
     await typed('lab cut node-1 && lab status', /node-1.*cut off/);
   },
@@ -153,7 +153,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   async down() {
     const act = await checkControl(seen.page, 'scheduler-1');
     await act('cut');
-    await eventually("the pushed image and the page's mark belong to the user", async () => {
+    await eventually("the pushed image and the dashboard's marker file belong to the user", async () => {
       const foreign = await execute('find', [labFolder(), '!', '-uid', String(user.uid)]);
       return must('find', foreign) === '';
     });
@@ -195,11 +195,11 @@ const PREREQUISITES = new Set([
 /** These start labs of their own, which takes long. */
 const LONG = new Set(['learn', 'restore']);
 
-test('every command has a step at a terminal', () => {
+test('every command has a step in this file', () => {
   assert.deepEqual(Object.keys(STEPS).toSorted(), Object.keys(COMMANDS).toSorted());
 });
 
-suite('commands at the terminal of a user who is not root', { skip, timeout: 900_000 }, () => {
+suite('commands on the terminal of a non-root user', { skip, timeout: 900_000 }, () => {
   let stopEngine = () => Promise.resolve();
 
   before(async () => {

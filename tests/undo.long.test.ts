@@ -97,7 +97,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
   });
   after(() => lab.remove());
 
-  test('a second reset without a name keeps the undo, which brings back a node with its volume', async () => {
+  test('a second reset without a name keeps the undo save, which restores a node with its volume', async () => {
     await lab.ok(['up', '--nodes=2']);
     const file = await runWithClaim('far', 'node-2');
     await writeFile(file, 'far');
@@ -113,7 +113,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     assert.deepEqual(await describe('before-reset'), undo);
   });
 
-  test('a change of files alone is undone, also in a stopped lab', async () => {
+  test('a change to files only is undone, even in a stopped lab', async () => {
     await writeFile(rows, 'only a file');
     await lab.ok(['stop']);
     await lab.ok(['reset', 'shop']);
@@ -143,7 +143,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     assert.deepEqual([await describe('before-reset'), (await readdir(volumes)).length], [undo, 2]);
   });
 
-  test('if the undo cannot be saved, a terminal and the dashboard ask, and a script is warned', {
+  test('if the undo save fails, a terminal and the dashboard ask for confirmation, and a script gets a warning', {
     skip: skipWithoutMounts,
   }, async (t) => {
     const past = await revision();
@@ -164,7 +164,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     assert.deepEqual(await describe('before-reset'), undo);
   });
 
-  test('"Go back here" on the dashboard is undone', async () => {
+  test('"Go back here" on the dashboard can be undone', async () => {
     const past = await revision();
     await work('clicked');
     assert.equal((await click('saves/shop/new')).reason, 'AlreadyExists');
@@ -203,7 +203,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     'removes the old files': ['rm', '*.reset-*'],
   } as const;
   for (const [stage, at] of Object.entries(STAGES))
-    test(`RESET-5 a reset that is killed while it ${stage} is finished by the next, and undone`, async () => {
+    test(`RESET-5 a reset that is killed while it ${stage} is finished by the next one, and can be undone`, async () => {
       await work(stage);
       await killReset('shop', at);
       assert.ok([stage, 'saved'].includes(await readFile(rows, 'utf8')));

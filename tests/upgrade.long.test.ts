@@ -9,7 +9,7 @@ import { reserveEngine, startEngine } from './support/engine.ts';
 import { execute, must, ownName, ROOT, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Labs of containers that a released version has made, with its image of Debian 12's engine, go on with today's image. */
+/** Labs of containers created by a released version, whose image has Debian 12's Docker, keep working with the current image. */
 const RELEASED = 'f39ed481';
 const BUILD_MS = 900_000;
 const busybox = findBusybox();
@@ -62,10 +62,10 @@ const inKeeper = (kubectl: Kubectl, script: string) =>
 const uidOfClaim = (kubectl: Kubectl) =>
   kubectl(['get', 'pvc', 'data-keeper-0', '-o=jsonpath={.metadata.uid}']);
 
-/** Makes an object, a claim and a file in it. Returns the check that all are still there, on a node with today's engine. */
+/** Creates an object, a claim and a file in it. Returns a check that they all still exist, on a node with the current Docker. */
 async function fill(kubectl: Kubectl): Promise<() => Promise<void>> {
   await eventually(
-    'the API takes objects',
+    'the API accepts objects',
     () => kubectl(['apply', '-f-'], KEEPER).catch(() => undefined),
     180_000,
     1000,
@@ -85,7 +85,7 @@ async function fill(kubectl: Kubectl): Promise<() => Promise<void>> {
   };
 }
 
-suite(`a lab that ${RELEASED} has made`, { skip: await unavailable(), timeout: 3_000_000 }, () => {
+suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_000_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-upgrade-'));
   const old = join(folder, 'checkout');
   const archive = join(folder, 'web.tar');
@@ -105,7 +105,7 @@ suite(`a lab that ${RELEASED} has made`, { skip: await unavailable(), timeout: 3
   });
 
   for (const runtime of ['docker', 'containerd'])
-    test(`by up, with ${runtime}, keeps its objects, claims and loaded images`, async (t) => {
+    test(`using up and ${runtime} keeps its objects, claims and loaded images`, async (t) => {
       const lab = new TestLab('upgrade');
       t.after(() => lab.remove());
       const released = (...words: string[]) =>
@@ -125,7 +125,7 @@ suite(`a lab that ${RELEASED} has made`, { skip: await unavailable(), timeout: 3
       await check();
     });
 
-  test('by Compose keeps its objects, claims and loaded images', async (t) => {
+  test('using Compose keeps its objects, claims and loaded images', async (t) => {
     const socket = process.env.DOCKER_HOST?.replace('unix://', '') ?? '/var/run/docker.sock';
     const env: Record<string, string> = { DOCKER_SOCKET: socket };
     // Another lab of this machine may have the usual ports.
@@ -140,7 +140,7 @@ suite(`a lab that ${RELEASED} has made`, { skip: await unavailable(), timeout: 3
     t.after(() => compose('down', '--volumes'));
     await run('npm', ['--prefix', old, 'run', 'images']);
     await compose('up', '--detach');
-    // The image is loaded on the nodes, and is in no other place afterwards.
+    // After this, the image exists only on the nodes.
     await run('docker', ['load', '--input', archive]);
     const check = await fill(kubectlOf(join(old, 'lab/kubeconfig')));
     await run('docker', ['rmi', TEST_IMAGE]);

@@ -62,7 +62,7 @@ const CLAIM = JSON.stringify({
 suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => {
   const lab = newLab('upstream-hollow');
 
-  test('all four run a Deployment, with flags of the user, and listen on loopback only', async () => {
+  test("all four run a Deployment with the user's flags, and listen only on loopback", async () => {
     const arg = '--apiserver-arg=service-node-port-range=31000-31009';
     await lab.ok(
       ['up', '--driver=hollow', ...SMALL, '--etcd=1', '--apiservers=1', '--upstream=all', FROM, arg],
@@ -87,14 +87,14 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
     assert.doesNotMatch(recording.missing.join(), /Versions of|All objects/);
   });
 
-  test("a claim of the lab's class gets a volume, which goes with it", async () => {
+  test("a claim of the lab's storage class gets a volume, which is deleted with the claim", async () => {
     await lab.kubectlOk(['create', '-f', '-'], { input: CLAIM });
     await becomes(lab, ['get', 'pvc/data'], /Bound/);
     await lab.kubectlOk(['delete', 'pvc/data']);
     await becomes(lab, ['get', 'pv'], /^$/);
   });
 
-  test("what needs kubelab's own part says so, and a wrong flag changes nothing", async () => {
+  test("commands that need kubelab's own components say so, and an invalid flag changes nothing", async () => {
     const pod = await lab.kubectlOk(['get', 'pods', '-o', 'jsonpath={.items[0].metadata.name}']);
     assert.match((await lab.kubelab(['why', pod])).stderr, /only kubelab's own scheduler keeps a table/);
     await refuses(lab, ['trace', 'deployment/web'], /only kubelab's own API server keeps traces/);
@@ -105,7 +105,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
     await refuses(lab, ['up', '--upstream=none'], /cannot read its files/);
   });
 
-  test('a killed member stays down until it is started, and the lab survives a stop', async () => {
+  test('a killed component stays down until it is started, and the lab survives a restart', async () => {
     await lab.ok(['kill', 'apiserver-1']);
     assert.equal((await lab.status()).members.find(({ kind }) => kind === 'apiserver')?.state, 'down');
     await lab.ok(['start', 'apiserver-1']);
@@ -115,7 +115,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
   });
 
   for (const parts of ['etcd,apiserver', 'etcd,scheduler,controller-manager'])
-    test(`the lab goes on with the same pods when only ${parts} are upstream's`, async () => {
+    test(`the lab keeps the same pods when only ${parts} are upstream's`, async () => {
       const pods = () => lab.kubectlOk(['get', 'pods', '-o', 'name']);
       const before = (await pods()).trim().split('\n');
       await lab.ok(['up', `--upstream=${parts}`, FROM], LONG);
@@ -128,11 +128,11 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
     });
 });
 
-suite('a lab on an etcd cluster that exists', { skip: withoutUpstream }, () => {
+suite('a lab on an existing etcd cluster', { skip: withoutUpstream }, () => {
   const [owner, guest] = [newLab('upstream-store'), newLab('upstream-guest')];
   const hollow = ['up', '--driver=hollow', ...SMALL, '--apiservers=1'];
 
-  test('the store is refused while another cluster runs on it, and serves the lab afterwards', async () => {
+  test('the etcd cluster is rejected while another cluster uses it, and accepted afterwards', async () => {
     await owner.ok([...hollow, '--etcd=1', '--upstream=etcd', FROM], LONG);
     await owner.kubectlOk(['create', 'configmap', 'kept', '--from-literal=from=before']);
     const variables = await owner.ok(['env']);
@@ -154,7 +154,7 @@ suite('a lab on an etcd cluster that exists', { skip: withoutUpstream }, () => {
 
 const withoutRoot = process.getuid?.() !== 0 && 'nodes in namespaces need root';
 
-suite("nodes in namespaces with upstream's programs", { skip: withoutUpstream || withoutRoot }, () => {
+suite("netns nodes with upstream's programs", { skip: withoutUpstream || withoutRoot }, () => {
   const lab = newLab('upstream-netns');
 
   test('three etcd members agree, the demo answers through its Ingress, and the API server reaches the kubelet', async () => {

@@ -210,7 +210,7 @@ spec:
     volumeMounts: [{name: data, mountPath: /data}]
   volumes: [{name: data, persistentVolumeClaim: {claimName: disk}}]`;
 
-suite('the walks of the documentation', { skip: unavailable(), timeout: 1_800_000 }, () => {
+suite('tutorials from the Kubernetes documentation', { skip: unavailable(), timeout: 1_800_000 }, () => {
   const lab = new TestLab('walks');
   lab.kubectlPath = kubectl ?? 'kubectl';
   after(() => lab.remove());
@@ -267,12 +267,12 @@ suite('the walks of the documentation', { skip: unavailable(), timeout: 1_800_00
     for (const archive of archives) await lab.ok(['load', archive], { timeoutMs: 300_000 });
   });
 
-  test('guestbook: what one page takes for the leader all pages show from the followers', async () => {
+  test('guestbook: an entry written to the Redis leader is shown by all frontends, which read from the followers', async () => {
     await apply(GUESTBOOK);
     await rollout('redis-leader', 'redis-follower', 'frontend');
     const address = await addressOf('frontend');
     await eventually(
-      'the first guest is taken',
+      'the first guest is stored',
       async () => visit(address, 'Ada').catch(() => undefined),
       60_000,
     );
@@ -281,12 +281,12 @@ suite('the walks of the documentation', { skip: unavailable(), timeout: 1_800_00
     await lab.kubectlOk(['delete', 'deployment,service', '--all', '--wait=false']);
   });
 
-  test('a blog keeps its posts on a claim: over a new pod, and over the death of its node', async () => {
+  test('a blog keeps its posts on a claim when its pod is replaced and when its node dies', async () => {
     await apply(BLOG);
     await rollout('blog-db', 'blog');
     const address = await addressOf('blog');
     await eventually(
-      'the first post is taken',
+      'the first post is stored',
       async () => visit(address, 'one').catch(() => undefined),
       60_000,
     );
@@ -314,7 +314,7 @@ suite('the walks of the documentation', { skip: unavailable(), timeout: 1_800_00
     await lab.kubectlOk(['delete', 'deployment,service,pvc', '--all', '--wait=false']);
   });
 
-  test("a pod's data is kept by a CSI driver that registers as on any node", async () => {
+  test("a CSI driver registers in the standard way, and keeps a pod's data", async () => {
     const driver = spawn(
       join(ROOT, 'kubelab'),
       ['shell', 'node-1', '--name', lab.name, '--', process.execPath, '--input-type=module', '-e', DRIVER],
@@ -327,7 +327,7 @@ suite('the walks of the documentation', { skip: unavailable(), timeout: 1_800_00
       });
       await apply(DISK);
       // The driver's own attacher would set this status.
-      await eventually('the volume is to be attached', async () => {
+      await eventually('the volume has a VolumeAttachment', async () => {
         const name = (await lab.kubectlOk(['get', 'volumeattachment', '-o', 'name'])).trim();
         const status = ['--subresource=status', '--type=merge', '-p', '{"status":{"attached":true}}'];
         return name !== '' && (await lab.kubectl(['patch', name, ...status])).code === 0;
@@ -346,7 +346,7 @@ suite('the walks of the documentation', { skip: unavailable(), timeout: 1_800_00
     }
   });
 
-  test('a canary goes from 10 to 100 per cent by the weights of an HTTPRoute', async () => {
+  test('a canary goes from 10 to 100 per cent of the traffic through HTTPRoute weights', async () => {
     for (const name of ['stable', 'canary']) {
       await lab.kubectlOk(['create', 'deployment', name, `--image=${TEST_IMAGE}`]);
       await lab.kubectlOk(['expose', 'deployment', name, '--port=80', '--target-port=8080']);
@@ -397,7 +397,7 @@ spec:
     await eventually('all requests reach the canary', async () => (await canaries()) === 100, 30_000);
   });
 
-  test('an autoscaler follows the load up and down again', async () => {
+  test('an autoscaler scales up and down with the load', async () => {
     const script = `exec ${PHP} -S 0.0.0.0:8000 -t /www`;
     const busy = '<?php $end = hrtime(true) + 2e8; while (hrtime(true) < $end); echo "done";';
     const resources = 'resources: {requests: {cpu: 100m}, limits: {cpu: 300m}}';
@@ -431,7 +431,7 @@ spec:
     await eventually('one pod is left', async () => (await replicas()) === 1, 240_000, 1000);
   });
 
-  test('a policy lets one client in and keeps the other out', async () => {
+  test('a NetworkPolicy admits one client and blocks the other', async () => {
     await apply(`
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

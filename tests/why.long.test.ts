@@ -17,7 +17,7 @@ import { pod, podSpec, recreate, service, workload } from './why/objects.ts';
 /** Causes real problems, asks why, applies the suggested next step, and checks that it fixes the problem. */
 const withoutKubectl = installedKubectls([]).size === 0 && 'no kubectl is installed';
 
-suite('asking why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 }, () => {
+suite('kubelab why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 }, () => {
   const lab = new TestLab('why');
   let asker: Asker;
   before(async () => {
@@ -29,7 +29,7 @@ suite('asking why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 }, 
     await lab.remove();
   });
 
-  test('the command tells the three outcomes apart', () => checkWhy(lab));
+  test('the command distinguishes the three outcomes', () => checkWhy(lab));
   test('why and trace take arguments as kubectl does', () => checkArguments(lab));
 
   test('WHY-1 an object is not called healthy if any of the reads fails', async () => {
@@ -49,11 +49,11 @@ suite('asking why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 }, 
     }
   });
 
-  suite('each next step fixes its problem', { concurrency: 12 }, () => {
+  suite('each suggested next step fixes its problem', { concurrency: 12 }, () => {
     for (const [name, each] of Object.entries(CASES)) test(name, () => asker.check(each, name));
   });
 
-  test('the dashboard shows each outcome, a pod that is gone, and a kind of an older version', {
+  test('the dashboard explains each outcome, a deleted pod, and a kind with an older API version', {
     skip: findBrowser() === undefined,
   }, async (t) => {
     const browser = await launchBrowser(must(findBrowser()));
@@ -155,7 +155,7 @@ const netns = await probeNetns();
 const skip =
   withoutKubectl || (busybox === undefined && 'no static busybox is installed') || (!netns.ok && netns.why);
 
-suite('asking why about real containers', { skip, timeout: 600_000 }, () => {
+suite('kubelab why with real containers', { skip, timeout: 600_000 }, () => {
   const lab = new TestLab('why-real');
   const archive = join(lab.home, 'web.tar');
   let asker: Asker;
@@ -177,7 +177,7 @@ suite('asking why about real containers', { skip, timeout: 600_000 }, () => {
     return asker.check({ given, ask: 'deploy/x', answer, fix: [`kubelab load ${archive}`] }, 'image');
   });
 
-  suite('each next step fixes its problem', { concurrency: true }, () => {
+  suite('each suggested next step fixes its problem', { concurrency: true }, () => {
     for (const [name, each] of Object.entries(CONTAINER_CASES)) test(name, () => asker.check(each, name));
   });
 });

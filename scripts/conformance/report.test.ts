@@ -30,7 +30,7 @@ test('merges the reports of a run, and keeps a failure even if the case passed l
     );
 });
 
-test('counts the results of each run, and gives each failure its known reason or its message', () => {
+test('counts the results of each run, and shows the known reason or the message of each failure', () => {
   const runs = new Map([['netns', mergeReports([first])]]);
   const tables = resultTables(runs, []);
   assert.match(tables, /\| netns \| 1 \| 1 \| 1 \|/);

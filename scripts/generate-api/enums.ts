@@ -10,11 +10,11 @@ const ENUM = /^\/\/ .*\+(?:k8s:)?enum\n(?:\/\/.*\n)*type (\w+) /gm;
 /** `Name Type = "value"`, `Name = Type("value")` or `Name = Type(v1.OtherName)`. */
 const CONSTANT = /^(?:\t|const )(\w+) +(?:(\w+) += |= (\w+)\()(?:"(.*?)"|\w+\.(\w+))/gm;
 const STRUCT = /^type (\w+) struct \{\n(.*?)^\}/gms;
-/** The type may be that of a pointer, of list items or of map values. An embedded struct has no name in JSON. */
+/** The type may be wrapped in a pointer, a list or a map. An embedded struct has no JSON name. */
 const FIELD = /^\t(?:\w+ +)?(?:\*|\[\]|map\[[\w.]+\])?([\w.]+) +`json:"(\w*)/gm;
 const IMPORT = /^\t(\w+ )?"k8s\.io\/api\/([a-z]+)\/(\w+)"/gm;
 
-/** The published description has no enums, so they are read from the Go types of the repository `api` below a folder. */
+/** The OpenAPI description has no enums, so they are read from the Go types in a checkout of upstream's `api` repository. */
 export async function readEnums(folder: string, ids: Iterable<string>): Promise<EnumTable> {
   const values = new Map<string, Set<string>>();
   const constants = new Map<string, string>();

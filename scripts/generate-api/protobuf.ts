@@ -20,7 +20,7 @@ export type ProtobufTable = Record<
 
 const PROTO_SCALARS = new Set(['string', 'bool', 'bytes', 'int32', 'int64', 'double']);
 
-/** Messages that the server answers although the description lacks them. */
+/** Messages that the server sends although they are missing from the OpenAPI description. */
 const EXTRA_MESSAGES = ['PartialObjectMetadata', 'PartialObjectMetadataList'].map(
   (name) => `k8s.io.apimachinery.pkg.apis.meta.v1.${name}`,
 );

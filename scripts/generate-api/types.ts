@@ -32,9 +32,7 @@ export type Quantity = string;
 export type IntOrString = number | string;
 `;
 
-/**
- * Makes `generated/types.ts`, with one interface per definition. It is only used by type-only imports, so its size costs processes nothing.
- */
+/** Generates `generated/types.ts`, with one interface per definition. Only type imports use it, so its size has no runtime cost. */
 export function typesSource(
   table: Readonly<Record<string, DefinitionRow>>,
   kinds: ReadonlySet<string>,

@@ -17,7 +17,7 @@ const ROOT = resolve(import.meta.dirname, '../..');
 await bundle(join(ROOT, 'dist'), { command: 'kubelab', siblings: '.', withPackages: false });
 // The file only contains types, so it can be used as a declaration file without changes.
 await copyFile(join(ROOT, 'packages/cli/src/library/types.ts'), join(ROOT, 'dist/index.d.ts'));
-// The page shows the sources that lessons link to.
+// The dashboard shows the source files that lessons link to.
 for (const lesson of lessonFolders().map(readLesson)) {
   const texts = lesson.pages
     .map((each) => readPageText(lesson, each))

@@ -11,7 +11,7 @@ import { builtinsOnDemand, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-
 const ROOT = resolve(import.meta.dirname, '../..');
 const CLI = join(ROOT, 'packages/cli/src');
 const OWN = /^(@kubelab\/|raft-consensus$)/;
-/** These look for files beside their own, or are optional native modules of other packages. */
+/** These packages load files relative to their own location, or are optional native modules of other packages. */
 const NEVER_BUNDLED = /^(node:|dockerode$|bufferutil$|utf-8-validate$)/;
 /** Worker threads need files of their own. */
 const WORKER = /new URL\('\.\/([\w-]+)\.ts', import\.meta\.url\)/g;
@@ -19,9 +19,9 @@ const WORKER = /new URL\('\.\/([\w-]+)\.ts', import\.meta\.url\)/g;
 export interface BundleOptions {
   /** The name of the command in help texts and hints. */
   readonly command: string;
-  /** The folder, relative to the bundle's, with the files that start further processes. */
+  /** The folder with the entry files of child processes, relative to the bundle. */
   readonly siblings: string;
-  /** Whether other packages are bundled too, which saves finding their hundreds of files. A bundle that is published has only ours. */
+  /** Whether dependencies are bundled too, which avoids resolving hundreds of files. The published bundle contains only our code. */
   readonly withPackages: boolean;
 }
 
@@ -41,7 +41,7 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
         : !OWN.test(id) && !id.startsWith('.') && !id.startsWith('entry:') && !isAbsolute(id),
     plugins: [entryFiles(options), places(target), tablesAsFiles, builtinsOnDemand],
     treeshake: TREESHAKE,
-    // Otherwise the code of an entry that others import too is moved elsewhere, where it does not know that Node was started with it.
+    // Otherwise an entry that other modules import is moved to a shared chunk, where it cannot detect that it is the main module.
     preserveEntrySignatures: 'allow-extension',
     onLog: (level, log) => {
       if (level === 'warn') throw new Error(log.message);
@@ -65,7 +65,7 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   }
 }
 
-/** Generates the entry file of each process, because a source file only starts itself if Node was started with it. */
+/** Generates an entry file for each process, because a source file only starts its component when it is the main module. */
 function entryFiles({ command, siblings }: BundleOptions): Plugin {
   return {
     name: 'entry-files',
@@ -76,7 +76,7 @@ function entryFiles({ command, siblings }: BundleOptions): Plugin {
       const name = id.slice('entry:'.length);
       if (name === 'main-file')
         return `import { fileURLToPath } from 'node:url';
-          // Where npx runs the command, the shell does not know it by its name.
+          // When the command is run through npx, its name is not on the shell's PATH.
           const isByNpx = process.env.npm_command === 'exec' && process.env.npm_lifecycle_event === 'npx';
           export const KUBELAB = isByNpx ? 'npx kubelab' : ${JSON.stringify(command)};
           export const mainFile = (component) => fileURLToPath(new URL(\`BASE/${siblings}/\${component}.js\`, import.meta.url));
@@ -116,7 +116,7 @@ function places(target: string): Plugin {
         .replaceAll('import.meta.url', `${at(`BASE/../${place}`)}.href`)
         .replaceAll('META', 'import.meta.url');
     },
-    // Files with common code are one folder deeper.
+    // Shared chunks are one folder deeper.
     renderChunk: (code, chunk) => code.replaceAll('BASE/', chunk.fileName.includes('/') ? '../' : './'),
   };
 }

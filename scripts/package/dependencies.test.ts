@@ -14,7 +14,7 @@ function manifest(folder: string): Manifest {
   return JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8')) as Manifest;
 }
 
-test('the published package asks npm for all that its parts need: their code is in it, other packages are not', () => {
+test('the root package.json lists every external dependency of the workspace packages', () => {
   const needed = readdirSync(join(ROOT, 'packages'))
     .map((name) => manifest(`packages/${name}`))
     .flatMap(({ dependencies = {} }) => Object.entries(dependencies))
@@ -30,7 +30,7 @@ test('the published package asks npm for all that its parts need: their code is 
   assert.deepEqual(
     Object.keys(dependencies).filter((name) => !names.has(name)),
     [],
-    'no part needs these any more',
+    'no package needs these dependencies any more',
   );
 });
 

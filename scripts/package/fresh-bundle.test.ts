@@ -19,14 +19,14 @@ const FILES = [
 const CHANGES: Readonly<Record<string, (at: (path: string) => string) => void>> = {
   'an edit': (at) => fs.appendFileSync(at('packages/cli/src/deep/table.json'), ' '),
   'a deletion': (at) => fs.rmSync(at('packages/cli/src/deep/table.json')),
-  'an older file put in place': (at) => fs.renameSync(at('older.ts'), at('packages/cli/src/main.ts')),
-  'an edit that keeps the old time': (at) => fs.utimesSync(at('scripts/package/bundle.ts'), 1, 1),
-  'a copy of the bundles of another checkout': (at) =>
+  'a file is replaced by an older one': (at) => fs.renameSync(at('older.ts'), at('packages/cli/src/main.ts')),
+  'an edit that keeps the modification time': (at) => fs.utimesSync(at('scripts/package/bundle.ts'), 1, 1),
+  'bundles are copied from another checkout': (at) =>
     fs.writeFileSync(at('.cache/members/current/checked'), '/other\n'),
 };
 
 for (const [name, change] of Object.entries(CHANGES)) {
-  test(`the command runs from the bundles, and from the sources after ${name}`, async (t) => {
+  test(`the command runs from the bundles, but falls back to the sources after ${name}`, async (t) => {
     const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'kubelab checkout ')));
     t.after(() => fs.rmSync(root, { recursive: true }));
     const at = (path: string) => join(root, path);
@@ -36,14 +36,14 @@ for (const [name, change] of Object.entries(CHANGES)) {
       return fs.statSync(at(path)).ctimeMs;
     };
     for (const path of FILES) write(path, '');
-    // This Node only tells the file that it was given.
+    // This fake Node.js only prints the file that it was asked to run.
     write('node_modules/.bin/node', '#!/bin/sh\nfor last; do :; done; printf %s "${last##*/}"');
     write('kubelab', fs.readFileSync(join(import.meta.dirname, '../../kubelab'), 'utf8'));
     const checkedMs = write('.cache/members/current/checked', `${root}\n`);
     const started = (env = {}) =>
       execFileSync('sh', [at('kubelab')], { env: { PATH: process.env['PATH'], ...env }, encoding: 'utf8' });
     assert.deepEqual([started(), started({ KUBELAB_SOURCES: '1' })], ['kubelab.js', 'main.ts']);
-    await eventually('a later time for files', () => write('clock', 'tick') > checkedMs);
+    await eventually('the file system clock has advanced', () => write('clock', 'tick') > checkedMs);
     change(at);
     assert.equal(started(), 'main.ts');
   });

@@ -3,18 +3,18 @@ import { basename } from 'node:path';
 import type { OutputOptions, Plugin, TreeshakingOptions } from 'rolldown';
 
 /**
- * What makes a process start sooner and take less memory from a bundle than from its sources. Nothing here is needed for a bundle to work.
- * Names and the division into lines stay, so that stack traces can be read. ADR 0058 has what each part buys.
+ * Optional optimizations that reduce the start-up time and memory use of bundled processes. Names and line breaks are preserved, so that
+ * stack traces stay readable. ADR 0058 lists the gain from each one.
  */
 const isOwn = (id: string) => !id.includes('/node_modules/');
 
-/** None of our modules acts on another when it is loaded. A process therefore gets the modules that it uses, and not all of an `index.ts`. */
+/** Our modules have no side effects on import, so a process gets only the modules that it uses instead of a whole `index.ts`. */
 export const TREESHAKE: TreeshakingOptions = {
   moduleSideEffects: (id, isExternal) =>
     isExternal ? !id.startsWith('node:') : isOwn(id) ? false : undefined,
 };
 
-/** V8 keeps the text of every file, and takes two bytes for each character if a single one needs them. */
+/** V8 keeps the source text of every file, and uses two bytes per character if even one character needs them. */
 export const SMALL_TEXT: OutputOptions = {
   comments: false,
   minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },

@@ -20,8 +20,8 @@ async function runFile(t: TestContext, source: string, limitMs = 60_000) {
   return { output, hasPassed: summary.hasPassed, lines: summary.lines().join('\n') };
 }
 
-describe('a test process that does not end', { concurrency: true }, () => {
-  test('is stopped at its limit, and the summary names the test that was running', async (t) => {
+describe('a test process that does not exit', { concurrency: true }, () => {
+  test('is stopped at its time limit, and the summary names the test that was running', async (t) => {
     const source = `test('waits', () => new Promise((resolve) => setTimeout(resolve, 50_000)));`;
     const { hasPassed, lines } = await runFile(t, source, 6000);
     assert.equal(hasPassed, false);

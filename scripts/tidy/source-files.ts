@@ -24,7 +24,7 @@ export function readSourceFiles(root: string): SourceFile[] {
     .map((path) => sourceFile(path, readFileSync(join(root, path), 'utf8')));
 }
 
-/** What a file imports, as it is written there: values and types, at once or with `import()`. */
+/** The import specifiers of a file, including type-only and dynamic imports. */
 export function importsOf({ text }: SourceFile): string[] {
   const statements = text.matchAll(
     /^(?:import|export)\s[^;']*?from '([^']+)'|^import '([^']+)'|\bimport\(\s*'([^']+)'\s*\)/gm,

@@ -16,10 +16,10 @@ function found(rule: typeof circles, texts: Readonly<Record<string, string>>): s
   return rule(files).map((place) => place.replaceAll(SRC, ''));
 }
 
-/** Written in two pieces, so that the house rules do not take it for an import of this file. */
+/** Built from two pieces, so that the project rules do not mistake it for an import in this file. */
 const lazily = (path: string) => ['await import', `('${path}');`].join('');
 
-test('a circle is found once, also through types and lazy imports', () => {
+test('an import cycle is reported once, including cycles through types and dynamic imports', () => {
   const texts = {
     'a.ts': "import type { B } from './in/b.ts';",
     'in/b.ts': "export { c } from '../c.ts';",
@@ -29,7 +29,7 @@ test('a circle is found once, also through types and lazy imports', () => {
   assert.deepEqual(found(circles, texts), ['a.ts → in/b.ts → c.ts → a.ts']);
 });
 
-test('a literal may be spread only after something was computed from it', () => {
+test('spreading a literal is allowed only if it is transformed first', () => {
   const text = ["f({ …{ a: '}', b: { c } }, d });", 'f(…[a, b].map(g), …(x && { a }));', '[…[a,\nb]];'];
   assert.deepEqual(found(spreadsOfLiterals, { 'a.ts': text.join('\n').replaceAll('…', '...') }), [
     'a.ts:1',
@@ -51,7 +51,7 @@ test('an optional part is imported only by the list of parts, by other parts and
   ]);
 });
 
-test('a main file runs its member, and gives a reason for anything else', () => {
+test('a main file may only run its component, unless a comment explains the exception', () => {
   const main = (body: string) =>
     `import { m } from './m.ts';\nexport async function main(argv: string[]) {\n${body}\n}\nif (import.meta.main) await main([]);`;
   const texts = {
@@ -63,7 +63,7 @@ test('a main file runs its member, and gives a reason for anything else', () => 
   assert.deepEqual(found(mainsThatDoMore, texts), ['unexplained.ts', 'inline.ts']);
 });
 
-test('a variable of a module says why the process may share it', () => {
+test('a top-level variable needs a comment that explains why the process shares it', () => {
   const text = '/** A cache for the whole process. */\nlet a;\nlet b;\n\n/** The count. */\nlet c;\n';
   assert.deepEqual(found(unexplainedModuleState, { 'a.ts': text }), ['a.ts:5']);
 });

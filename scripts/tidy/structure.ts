@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { importsOf, type SourceFile } from './source-files.ts';
 
-/** Each of these functions lists the places that break one rule. A place begins with the path of a file. */
+/** Each of these functions lists the violations of one rule. Each entry starts with a file path. */
 
 function importedPaths(file: SourceFile): string[] {
   return importsOf(file)
@@ -9,7 +9,7 @@ function importedPaths(file: SourceFile): string[] {
     .map((specifier) => join(dirname(file.path), specifier));
 }
 
-/** The shortest circle of imports through each file, unless the file lies on a circle that is listed already. */
+/** The shortest import cycle through each file, unless the file is part of a cycle that is already listed. */
 export function circles(files: readonly SourceFile[]): string[] {
   const imports = new Map(files.map((file) => [file.path, importedPaths(file)]));
   const listed = new Set<string>();
@@ -33,7 +33,7 @@ function wayBack(start: string, imports: ReadonlyMap<string, readonly string[]>)
   return undefined;
 }
 
-/** A literal that is spread as it stands. One that is filtered, mapped or indexed first is a computed value, and so is allowed. */
+/** Literals that are spread directly. A literal that is filtered, mapped or indexed first is allowed. */
 export function spreadsOfLiterals(files: readonly SourceFile[]): string[] {
   return files.flatMap(({ path, text }) =>
     [...text.matchAll(/(?<=[\s([{])\.\.\.[[{]/g)]
@@ -52,7 +52,7 @@ function endOfBrackets(text: string, start: number): number {
   return text.length;
 }
 
-/** `optional/<name>/` is imported only from inside `optional/`: by `parts.ts` and by other parts. Tests are free. */
+/** `optional/<name>/` may only be imported from inside `optional/`: by `parts.ts` and by other parts. Tests are exempt. */
 export function importsOfOptionalParts(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path, isTest }) => path.startsWith('packages/') && !isTest)

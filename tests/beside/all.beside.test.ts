@@ -18,7 +18,7 @@ import { tasks } from './scenarios/tasks.ts';
 import { workloads } from './scenarios/workloads.ts';
 import { type Scenarios, Stage } from './stage.ts';
 
-// Scenarios mostly wait, so several are played at once. Those that change nodes would disturb each other.
+// Scenarios mostly wait, so several run at once, except for those that change nodes.
 playBeside({ nodes: 1, atOnce: 6 }, [
   autoscaling,
   batch,
@@ -37,7 +37,7 @@ function playBeside(
   { nodes, atOnce }: { nodes: number; atOnce: number },
   groups: readonly Scenarios[],
 ): void {
-  suite(`a lab beside Kubernetes, with --nodes ${nodes}`, {
+  suite(`a lab compared with Kubernetes, with --nodes ${nodes}`, {
     skip: withoutUpstream,
     concurrency: atOnce,
   }, () => {

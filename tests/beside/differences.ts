@@ -6,17 +6,17 @@ export interface Known {
   readonly reason: string;
 }
 
-/** kubelab answers otherwise on purpose. */
+/** kubelab responds differently on purpose. */
 const ON_PURPOSE: readonly Known[] = [
   {
     line: /\| kubelab \(absent\) \| upstream \{\}$/,
     reason:
-      'Answers are the stored JSON, which leaves out what Go writes as an empty struct. Clients read both alike.',
+      'Responses are the stored JSON, which omits what Go writes as an empty struct. Clients treat both the same.',
   },
   {
     line: /\.(currentMetrics|boundObjectRef|rules|apiGroup|topologyKeys) \| kubelab \(absent\) \| upstream null$/,
     reason:
-      "Go's nulls are written for pods, claims, Events and slices. Clients read these rarer ones like a field that is left out.",
+      "Go's nulls are reproduced only for pods, claims, Events and slices. Clients treat the others like omitted fields.",
   },
   {
     line: /POST customresourcedefinitions.*status\.conditions \| kubelab \(absent\) \| upstream null$/,
@@ -30,12 +30,12 @@ const ON_PURPOSE: readonly Known[] = [
   {
     line: /annotations\.node\.alpha\.kubernetes\.io\/ttl \| kubelab \(absent\)/,
     reason:
-      'The ttl-controller is left out. Its annotation is for kubelets that cache Secrets by time, and that of a lab does not read it.',
+      "There is no ttl-controller. Its annotation is for kubelets that cache Secrets with a TTL, which kubelab's kubelet does not do.",
   },
   {
     line: /metadata\.continue \| kubelab \(absent\) \| upstream $/,
     reason:
-      'The last page of custom resources has no token, as that of built-in kinds. Upstream writes an empty one, which clients read alike.',
+      'The last page of custom resources has no continue token, as for built-in kinds. Upstream writes an empty one, which means the same.',
   },
   {
     line: /^(stateful-set-with-claims|claim-in-use|ephemeral-volume): events.*ExternalProvisioning \| kubelab \(absent\)/,
@@ -48,7 +48,7 @@ const ON_PURPOSE: readonly Known[] = [
   },
   {
     line: /status\.reason \| kubelab RBAC: allowed by .* upstream RBAC: allowed by /,
-    reason: 'The sentence names the binding, and is shorter.',
+    reason: 'The message names the binding, and is shorter.',
   },
   {
     line: /^conversion-webhook: .* cause \.spec\.\w+ FieldManagerConflict /,
@@ -57,7 +57,7 @@ const ON_PURPOSE: readonly Known[] = [
   },
   {
     line: /^watch events\/v1: .*\.reporting(Component|Instance) \| kubelab \(absent\) \| upstream $/,
-    reason: 'Go writes these two strings even if they are empty. Clients read both alike.',
+    reason: 'Go writes these two strings even if they are empty. Clients treat both the same.',
   },
   {
     line: /^watch .*: scale-zero\.events\.1\.managers /,
@@ -90,11 +90,11 @@ const ON_PURPOSE: readonly Known[] = [
   },
   {
     line: /^watch \S*roles\.\S+ .*\.body\.rules \| kubelab \(absent\) \| upstream \[\]$/,
-    reason: 'An empty list is left out. Clients read both alike.',
+    reason: 'An empty list is omitted. Clients treat both the same.',
   },
 ];
 
-/** kubelab follows 1.36, and the programs are those of 1.34. */
+/** kubelab follows Kubernetes 1.36, but is compared with 1.34. */
 const BY_VERSION: readonly Known[] = [
   {
     line: /pods\/.*metadata\.labels\.topology\.kubernetes\.io\/zone \| kubelab \w+ \| upstream \(absent\)/,

@@ -1,4 +1,4 @@
-/** Turns what a cluster shows into facts that two clusters can have in common: one value for each path. */
+/** Flattens a cluster's responses into facts that can be compared between two clusters: one value for each path. */
 export type Facts = ReadonlyMap<string, string>;
 
 export interface Difference {
@@ -8,7 +8,7 @@ export interface Difference {
   readonly upstream: string | undefined;
 }
 
-/** What chance, the clock and the order of requests choose. */
+/** Values that depend on randomness, the clock or the order of requests. */
 const CHOSEN: readonly (readonly [RegExp, string])[] = [
   [/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, '<uid>'],
   [/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g, '<time>'],
@@ -18,7 +18,7 @@ const CHOSEN: readonly (readonly [RegExp, string])[] = [
   [/(?<=^|[-=])[bcdfghjklmnpqrstvwxz2456789]{5,10}\b/g, '*'],
 ];
 
-/** Fields of which only the presence is compared. The words of messages are each project's own. */
+/** Only the presence of these fields is compared, because each project words its messages differently. */
 const PRESENT = /^(message|resourceVersion|containerID|imageID|nodePort|healthCheckNodePort|token|continue)$/;
 
 export function withoutChance(text: string): string {

@@ -13,7 +13,7 @@ const REACH_MS = 120_000;
 const SETTLE_MS = 20_000;
 const POLL_MS = 1000;
 
-/** Does each step of a scenario on both clusters, in a namespace of the scenario's name, and collects what differs. */
+/** Runs each step of a scenario on both clusters, in a namespace named after the scenario, and collects the differences. */
 export class Stage {
   readonly namespace: string;
   readonly differences: Difference[] = [];
@@ -50,7 +50,7 @@ export class Stage {
     );
   }
 
-  /** Creates an object, and compares the answers: code, warnings, and the object or the reasons for its refusal. */
+  /** Creates an object, and compares the responses: the code, the warnings, and the object or the reasons for rejecting it. */
   create(target: string, body: object, headers?: Call['headers']): Promise<void> {
     return this.#compareAnswers({ method: 'POST', path: target, body, headers }, true);
   }
@@ -63,7 +63,7 @@ export class Stage {
     return this.#compareAnswers({ method: 'PUT', path: target, body }, true);
   }
 
-  /** Repeats a dry run until it has this code on both clusters, because rules of admission take effect a moment after they are written. */
+  /** Repeats a dry run until both clusters return this code, because admission rules take effect shortly after they are written. */
   async untilDryRun(resource: string, body: object, code: number): Promise<void> {
     const call = { method: 'POST', path: `${resource}?dryRun=All`, body };
     await this.#both((cluster) =>
@@ -76,7 +76,7 @@ export class Stage {
     );
   }
 
-  /** Of a change that succeeds only the code and the warnings are compared, because controllers write to the object at the same time. */
+  /** For a successful change, only the code and the warnings are compared, because controllers write to the object concurrently. */
   patch(target: string, body: object, type: keyof typeof PATCHES = 'strategic'): Promise<void> {
     return this.#compareAnswers(
       { method: 'PATCH', path: target, body, headers: { 'content-type': PATCHES[type] } },
@@ -93,7 +93,7 @@ export class Stage {
     return this.#compareAnswers({ method: 'DELETE', path: target, body: { propagationPolicy } }, false);
   }
 
-  /** Evicts the first of the pods that are not being deleted, and waits for its end if that was allowed. */
+  /** Evicts the first pod that is not being deleted. If the eviction is allowed, waits until the pod is gone. */
   async evict(pods = 'pods'): Promise<void> {
     const facts = await this.#both(async (cluster) => {
       const live = (await this.#items(cluster, pods)).filter(
@@ -198,7 +198,7 @@ export class Stage {
   }
 }
 
-/** Of a refusal, the reason and the fields that it names are compared. */
+/** For a rejected request, the reason and the reported fields are compared. */
 function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Facts {
   if (code < 300) return factsOf({ code, warnings, object: withObject ? body : undefined });
   const { causes = [] } = (body.details ?? {}) as { causes?: readonly { field?: string; reason?: string }[] };
@@ -208,7 +208,7 @@ function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Fac
   return factsOf({ code, warnings, reason: body.reason, ...named });
 }
 
-/** What tells objects apart whose names are alike but for chance. */
+/** The fields that distinguish objects whose names differ only in a random suffix. */
 const TELLING =
   /revision$|\.image$|^status\.phase$|completion-index$|deletionTimestamp$|ownerReferences\.0\.name$|labels\.app$|^spec\.nodeName$/;
 

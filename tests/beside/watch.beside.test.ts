@@ -21,7 +21,7 @@ async function connect(
   return api;
 }
 
-test('watch events are those of Kubernetes', { skip: withoutUpstream }, async (t) => {
+test('watch events match those of Kubernetes', { skip: withoutUpstream }, async (t) => {
   const assets = must('kubelab envtest', await execute(`${ROOT}/kubelab`, ['envtest'])).trimEnd();
   // Without these flags kube-apiserver needs a default route.
   const apiserver = ['--advertise-address=127.0.0.1', '--endpoint-reconciler-type=none'];

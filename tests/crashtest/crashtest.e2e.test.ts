@@ -33,7 +33,7 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
     assert.match(await read('junit.xml'), /<failure message="Killed after/);
   });
 
-  test('finds nothing in its corrected twin', async (t) => {
+  test('finds nothing in the same operator without the bug', async (t) => {
     const { code, stdout, stderr } = await crashtest(
       await scratch(t),
       ...FLAGS,

@@ -104,7 +104,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
       assert.match(stdout, each[3]);
     });
 
-  test('a failing --check is a finding, whose replay passes once the bug is fixed', async (t) => {
+  test('a failing --check is reported as a finding, and its replay passes once the bug is fixed', async (t) => {
     const folder = await scratch(t);
     const check = 'kubectl get configmap/from-setup secret/db-tls-internal';
     const at = moment('create', 'secrets', 'Secret db-tls');
@@ -148,9 +148,9 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.equal(code, 2);
   });
 
-  test('what a slow timer does without a fault is no symptom', async (t) => {
+  test('a change that a slow timer would also cause without the fault is not reported as a symptom', async (t) => {
     const folder = await scratch(t);
-    // The pod becomes ready after the undisturbed runs have ended, while the operator takes its time to restart.
+    // The pod becomes ready later than the undisturbed runs last, but before the operator has finished its slow restart.
     const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 9 };
     const overrides = { spec: { containers: [{ name: 'slow', image: 'slow', readinessProbe }] } };
     const file = {
@@ -199,7 +199,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
   });
 
   for (const signal of ['SIGINT', 'SIGKILL'] as const)
-    test(`${signal} leaves no process or lab, and the user's kubeconfig is out of reach`, async (t) => {
+    test(`${signal} leaves no process or lab behind, and the operator cannot reach the user's kubeconfig`, async (t) => {
       const [folder, home] = [await scratch(t), await scratch(t)];
       await mkdir(join(home, '.kube'));
       await writeFile(join(home, '.kube/config'), 'mine');

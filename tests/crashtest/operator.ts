@@ -57,7 +57,7 @@ async function api<T = Item>(method: string, path: string, body?: object): Promi
 const list = (path: string) => api<{ items: Item[]; metadata: { resourceVersion: string } }>('GET', path);
 
 async function reconcile(name: string): Promise<void> {
-  // An operator must not delete data on the word of its cache.
+  // An operator must not delete data based only on its cache.
   const cached = databases.get(name);
   const isOutdated = bug === 'old-view' && cached?.metadata.deletionTimestamp !== undefined;
   const database = isOutdated ? cached : await api('GET', `configmaps/${name}`);
@@ -102,7 +102,7 @@ async function reconcile(name: string): Promise<void> {
       api('POST', 'serviceaccounts', { metadata: { generateName: `${name}-`, labels, ownerReferences } });
     await (bug === 'lost-response' ? create().catch(create) : create());
   }
-  // Nothing but the lagging watch makes this reconcile see an outdated cache.
+  // Only the lagging watch can make this reconcile see an outdated cache.
   if (bug === 'lag') await delay(100);
   if (data.ready !== data.backups)
     await api('PUT', `configmaps/${name}`, { ...database, data: { ...data, ready: data.backups } });

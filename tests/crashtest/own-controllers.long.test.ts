@@ -1,4 +1,4 @@
-/** kubelab's workload controllers, each as the operator of a crash test. `CRASHTEST_BUDGET=1h` runs all trials instead of the first ones. */
+/** Runs crashtest with each of kubelab's workload controllers as the operator. Set `CRASHTEST_BUDGET=1h` to run all trials. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -32,7 +32,7 @@ const WORKLOADS = {
   DaemonSet: ['apps/v1', serving, UPDATE],
   ReplicaSet: ['apps/v1', { ...serving, replicas: 2 }, [status('readyReplicas', 2), ...SCALE_DOWN]],
   Job: ['batch/v1', job, ['wait $it --for=condition=Complete']],
-  // A missed start is made up for at once, so the workload does not have to wait for the schedule.
+  // A missed start is caught up immediately, so the workload does not have to wait for the schedule.
   CronJob: [
     'batch/v1',
     { schedule: '@yearly', suspend: true, successfulJobsHistoryLimit: 0, jobTemplate: { spec: job } },

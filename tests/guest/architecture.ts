@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { host } from './cache.ts';
 
-/** The guest's architecture, by Debian's and Docker's name. This machine is always `amd64`. */
+/** The guest's architecture, as Debian and Docker name it. The host is always `amd64`. */
 export type Architecture = 'amd64' | 'arm64';
 
 const BINFMT = '/proc/sys/fs/binfmt_misc';

@@ -41,7 +41,7 @@ export async function arm64Dependencies(): Promise<string> {
   });
 }
 
-/** Makes a disk with a Docker data directory that has the members' image, because an emulated `docker load` takes a quarter of an hour. */
+/** Creates a disk with a Docker data directory that contains the node image, because an emulated `docker load` takes 15 minutes. */
 export async function makeEngineDisk(disk: string): Promise<void> {
   const name = await imageName();
   const folder = await cached('arm64-engine', { name }, async (into) => {
@@ -88,10 +88,10 @@ async function loadInto(dataRoot: string, archive: string, name: string): Promis
   }
 }
 
-/** Builds the members' image for arm64 from the ordinary Dockerfile. */
+/** Builds the node image for arm64 from the ordinary Dockerfile. */
 async function buildArm64Image(): Promise<void> {
   const node = join(await arm64Dependencies(), 'local/bin/node');
-  // The page and the bundles are the same for every architecture, so they need not be built under emulation.
+  // The dashboard and the bundles are the same for every architecture, so they need not be built under emulation.
   assert.deepEqual(await compile(), []);
   const registry = await writeMachineSettings();
   await withArm64Programs(async () => {

@@ -8,7 +8,7 @@ import { execute, must } from '../support/lab.ts';
 /** The folder outside the checkout with the guest's system and emulator, and with the disks and logs of the last run. */
 export const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'kubelab/guest');
 
-/** Returns the folder that was built of this recipe. If there is none, it is built, and those of earlier recipes are removed. */
+/** Returns the folder that was built from this recipe. If there is none, builds it and removes those of earlier recipes. */
 export async function cached(
   kind: string,
   recipe: object,

@@ -5,7 +5,7 @@ import { execute, must } from '../support/lab.ts';
 import type { Node, Pod } from '../support/objects.ts';
 import { type Guest, PATIENCE_MS } from './guest.ts';
 
-/** Each question takes emulated CPU from the lab, so they are asked seldom. */
+/** Each request takes emulated CPU time from the lab, so polling is slow. */
 const POLL_MS = 8000;
 
 export const soon = <T>(what: string, check: () => Promise<T>, timeoutMs = PATIENCE_MS) =>
@@ -14,7 +14,7 @@ export const soon = <T>(what: string, check: () => Promise<T>, timeoutMs = PATIE
 export const isTrue = (type: string, { status }: Node | Pod) =>
   status.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
 
-/** The API of a lab in the guest. It is asked by this machine's kubectl, which starts much faster than an emulated one. */
+/** The API of a lab in the guest. It is queried with the host's kubectl, which starts much faster than an emulated one. */
 export class Cluster {
   readonly #guest: Guest;
   readonly #kubeconfig: string;
@@ -24,7 +24,7 @@ export class Cluster {
     this.#kubeconfig = join(guest.folder, 'kubeconfig');
   }
 
-  /** Takes over the lab's kubeconfig. This has to be repeated after each boot. */
+  /** Copies the lab's kubeconfig. This has to be repeated after each boot. */
   async connect(text: string): Promise<void> {
     const [server = '', guestPort] = /https:\/\/127\.0\.0\.1:(\d+)/.exec(text) ?? [];
     const port = await this.#guest.forward(Number(guestPort));
@@ -33,7 +33,7 @@ export class Cluster {
 
   async kubectl(words: readonly string[], input = ''): Promise<string> {
     const env = { KUBECONFIG: this.#kubeconfig, KUBECACHEDIR: join(this.#guest.folder, 'kube-cache') };
-    // kubectl gives a handshake ten seconds of this machine's clock. Nothing was sent by then, so any command may be repeated.
+    // kubectl's TLS handshake times out after ten seconds of host time. No request has been sent by then, so retrying is safe.
     const outcome = await soon('the API is reached', async () => {
       const tried = await execute('kubectl', words, { env, input, timeoutMs: PATIENCE_MS });
       return tried.code !== 0 && tried.stderr.includes('TLS handshake timeout') ? undefined : tried;
@@ -43,7 +43,7 @@ export class Cluster {
 
   async create(...items: readonly object[]): Promise<void> {
     const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
-    // Validation in kubectl would have the lab render its whole OpenAPI document.
+    // Client-side validation would make the lab render its whole OpenAPI document.
     await this.kubectl(['create', '--validate=false', '--filename=-'], list);
   }
 
@@ -51,7 +51,7 @@ export class Cluster {
     return (JSON.parse(await this.kubectl(['get', ...words, '--output=json'])) as { items: T[] }).items;
   }
 
-  /** Runs a line of the shell in a pod. */
+  /** Runs a shell command in a pod. */
   exec(pod: Pod, line: string): Promise<string> {
     return this.kubectl(['exec', pod.metadata.name, '--', 'sh', '-c', line]);
   }

@@ -19,7 +19,7 @@ export function commandsPart(guest: Guest): void {
   const inKeeper = async (line: string) => cluster.exec(await onlyPod(lab, 'keeper'), line);
   const secrets = () => cluster.kubectl(['get', 'secrets', '--output=name']);
 
-  step("the members' image is loaded from outside", () => guest.loadImage());
+  step('the node image is loaded from the host', () => guest.loadImage());
   checkUp(lab);
 
   step('trace follows a Deployment to its container, and why finds it healthy', async () => {
@@ -50,7 +50,7 @@ export function commandsPart(guest: Guest): void {
     assert.equal(await secrets(), 'secret/later\n');
   });
 
-  step("a recording has the objects and the containers' logs, and no value of a Secret", async () => {
+  step('a recording contains the objects and the container logs, but no Secret values', async () => {
     await inKeeper(`echo "logged in with ${PASSWORD}" >/proc/1/fd/1`);
     await kubelab('record ~/run.html');
     const html = await guest.ok(USER.name, 'cat ~/run.html');

@@ -9,7 +9,7 @@ import { checkDown, checkFirewallAndPlug, checkPods, type GuestLab } from './lab
 import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
-/** The file's own timings take a member for dead after three seconds, for which an emulated one is often silent. */
+/** With the file's timings, a component counts as dead after three seconds, and an emulated one is often silent for that long. */
 const PATIENT: Readonly<Record<string, string>> = {
   '--heartbeat-interval': '1000',
   '--election-timeout': '10000',
@@ -54,7 +54,7 @@ export function composePart(guest: Guest): void {
     down: 'docker compose down --volumes',
   };
 
-  /** What the demo's page gets when it asks, once the counter answers too. */
+  /** The response that the demo's frontend returns once the counter also responds. */
   const visit = () =>
     soon('the demo counts a visit', async () => {
       const text = await guest.ok(
@@ -64,7 +64,7 @@ export function composePart(guest: Guest): void {
       return (JSON.parse(text) as { counter: { node: string; count: number } | null }).counter;
     });
 
-  step("the members' image is loaded from outside", async () => {
+  step('the node image is loaded from the host', async () => {
     await guest.loadImage();
     await guest.ok(USER.name, 'cat >docker-compose.override.yml', { input: patientOverride() });
   });

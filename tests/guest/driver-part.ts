@@ -23,7 +23,7 @@ export function labOf(guest: Guest, driver: 'netns' | 'docker', login: Login): G
 
 export function driverPart(guest: Guest, driver: 'netns' | 'docker', login: Login): void {
   const lab = labOf(guest, driver, login);
-  if (driver === 'docker') step("the members' image is loaded from outside", () => guest.loadImage());
+  if (driver === 'docker') step('the node image is loaded from the host', () => guest.loadImage());
   checkPods(lab);
   checkFirewallAndPlug(lab);
   checkKill(lab);

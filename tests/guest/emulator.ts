@@ -3,7 +3,7 @@ import { type Architecture, ARM64_CPU } from './architecture.ts';
 import { cached, installDebian } from './cache.ts';
 import type { System } from './system-disk.ts';
 
-/** The same QEMU on every machine. It is unpacked with its libraries, not installed: that of Debian 12 is much slower. */
+/** Every machine uses the same QEMU, because Debian 12's is much slower. It is unpacked with its libraries, not installed. */
 const SUITE = 'trixie';
 
 /** In the order of the guest's `/etc/fstab`. */
@@ -17,7 +17,7 @@ export const MACHINES = {
     cacheName: 'qemu',
     package: 'qemu-system-x86',
     program: 'qemu-system-x86_64',
-    // Westmere has the instructions that Node asks for, and none of the wide ones, which are slow to emulate.
+    // Westmere has the instructions that Node.js needs, but not the wide vector instructions, which are slow to emulate.
     hardware: ['-cpu', 'Westmere'],
     kernelWords: 'console=ttyS0',
     disks: DISKS,
@@ -34,7 +34,7 @@ export const MACHINES = {
   },
 } as const satisfies Record<Architecture, object>;
 
-/** What has no bearing on a lab, and takes seconds of every boot. */
+/** Features that a lab does not need, and that add seconds to every boot. */
 const IDLE_UNITS = [
   'getty.target',
   'modprobe@drm.service',
@@ -45,7 +45,7 @@ const IDLE_UNITS = [
   'timers.target',
 ];
 
-/** The command that runs the guest from a folder with its disks. It emulates in software, and its network leads nowhere. */
+/** The command that runs the guest from a folder with its disks, with software emulation and no outside network. */
 export async function emulatorCommand(
   { architecture, kernel, initrd }: System,
   sshPort: number,
@@ -56,7 +56,7 @@ export async function emulatorCommand(
     installDebian(recipe, folder, '--variant=extract'),
   );
   const libraries = join(tree, 'usr/lib/x86_64-linux-gnu');
-  // Translated code is kept for the address at which it ran, so programs start faster where that is always the same.
+  // QEMU caches translated code by address, so programs start faster without address randomization.
   const kernelWords = [
     `root=/dev/vda ${machine.kernelWords} quiet mitigations=off norandmaps systemd.ssh_auto=no`,
     ...IDLE_UNITS.map((unit) => `systemd.mask=${unit}`),

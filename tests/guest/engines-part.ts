@@ -11,7 +11,7 @@ interface Row {
   readonly mend?: string;
 }
 
-/** The tests of `kubelab doctor`, and of the engines that are refused. */
+/** The tests of `kubelab doctor`, and of unsupported container engines. */
 export function enginesPart(guest: Guest): void {
   /** `prefix` is put before the command. */
   async function doctor(prefix = '') {
@@ -35,7 +35,7 @@ export function enginesPart(guest: Guest): void {
     assert.match(found.row('engine').mend ?? '', /docker/i);
   }
 
-  test('doctor finds nothing wrong, and names what the machine has', async () => {
+  test('doctor finds no problems, and describes the machine', async () => {
     const { code, row, wrong } = await doctor();
     assert.deepEqual(wrong, []);
     assert.equal(code, 0);
@@ -45,12 +45,12 @@ export function enginesPart(guest: Guest): void {
     assert.match(row('firewall').found, /^neither ufw/);
   });
 
-  test('doctor sees ufw once it is on', async () => {
+  test('doctor detects ufw once it is enabled', async () => {
     await guest.ok('root', 'ufw allow 22/tcp && ufw --force enable');
     assert.match((await doctor()).row('firewall').found, /^ufw/);
   });
 
-  test('podman under the name docker is refused at once', async () => {
+  test('podman installed as "docker" is rejected immediately', async () => {
     await guest.ok(USER.name, 'mkdir ~/podman && ln -s /usr/bin/podman ~/podman/docker');
     await assertRefused('PATH=~/podman:$PATH', /podman/);
   });

@@ -18,7 +18,7 @@ export type Login = 'root' | typeof USER.name;
 /** Emulation is some twenty times slower than the machine, so every wait is long. */
 export const PATIENCE_MS = 20 * 60_000;
 
-/** A virtual machine that begins with a new copy of the system. The only way in is ssh, on a loopback port. */
+/** A virtual machine that starts from a fresh copy of the system. It is reachable only by ssh on a loopback port. */
 export class Guest {
   /** The folder with the disks and logs. `ssh -F ssh-config root` in it opens a shell. */
   readonly folder: string;
@@ -27,7 +27,7 @@ export class Guest {
   #isImageLoaded = false;
   #qemu: ChildProcess | undefined;
 
-  /** With `hasImage`, the user's home has an archive of the members' image. An arm64 guest's engine always has the image. */
+  /** With `hasImage`, the user's home contains an archive of the node image. An arm64 guest's engine always has the image. */
   constructor({
     hasImage = false,
     architecture = 'amd64',
@@ -51,7 +51,7 @@ export class Guest {
     await this.boot();
   }
 
-  /** Gives the engine the members' image, as a machine without a network gets it, under Compose's name too. */
+  /** Loads the node image into the engine, as one would on an offline machine, and also tags it with Compose's name. */
   async loadImage(): Promise<void> {
     if (this.#isImageLoaded) return;
     const loaded = await this.ok(USER.name, `docker load --quiet --input ${MEMBERS_ARCHIVE}`);
@@ -64,7 +64,7 @@ export class Guest {
     const port = await freePort();
     await writeFile(this.#at('ssh-config'), sshConfig(this.folder, system.key, port));
     const output = openSync(this.#at('console.log'), 'a');
-    // setpriv ends the guest together with this process, however that ends.
+    // setpriv kills the guest when this process exits, for any reason.
     const words = ['--pdeathsig', 'KILL', ...(await emulatorCommand(system, port))];
     const qemu = spawn('setpriv', words, { cwd: this.folder, stdio: ['ignore', output, output] });
     this.#qemu = qemu;
@@ -74,14 +74,14 @@ export class Guest {
     await this.run('root', 'systemctl is-system-running --wait');
   }
 
-  /** Ends the guest at once. What its kernel has not yet written to a disk is lost. */
+  /** Kills the guest immediately. Anything that its kernel has not yet written to disk is lost. */
   async pullPlug(): Promise<void> {
     const qemu = this.#qemu;
     if (qemu?.kill('SIGKILL') === true) await once(qemu, 'exit');
     this.#qemu = undefined;
   }
 
-  /** Ends the guest and removes its disks. The logs stay until the next run. */
+  /** Stops the guest and removes its disks. The logs stay until the next run. */
   async remove(): Promise<void> {
     if (process.env.KUBELAB_GUEST_KEEP !== undefined && this.#qemu?.exitCode === null) {
       process.stdout.write(`The guest runs until it is powered off: ssh -F ${this.#at('ssh-config')} root\n`);
@@ -91,7 +91,7 @@ export class Guest {
     for (const disk of MACHINES[this.#architecture].disks) await rm(this.#at(disk), { force: true });
   }
 
-  /** Runs a line of the shell in the guest's checkout. */
+  /** Runs a shell command in the guest's checkout. */
   async run(login: Login, line: string, options: RunOptions = {}): Promise<Outcome> {
     const startMs = performance.now();
     const outcome = await this.#ssh([login, `cd ${CHECKOUT} && ${line}`], options);
@@ -105,7 +105,7 @@ export class Guest {
     return must(line, await this.run(login, line, options));
   }
 
-  /** Returns a loopback port of this machine that leads to one of the guest until it ends. */
+  /** Forwards a loopback port of the host to a port of the guest until the guest stops, and returns the host's port. */
   async forward(guestPort: number): Promise<number> {
     const port = await freePort();
     const way = `127.0.0.1:${port}:127.0.0.1:${guestPort}`;
@@ -125,7 +125,7 @@ export class Guest {
   }
 }
 
-/** Each login is a host of that name. Its commands share one connection, because logging in takes seconds. */
+/** Each login is an ssh host of the same name. Its commands share one connection, because logging in takes seconds. */
 function sshConfig(folder: string, key: string, port: number): string {
   return `Host root
   User root

@@ -15,19 +15,19 @@ import { makeDisk, USER } from './system-disk.ts';
 const HOME = `/home/${USER.name}`;
 export const CHECKOUT = `${HOME}/kubelab`;
 
-/** The archives in the user's home. The second one is loaded just before the plug is pulled. */
+/** The archives in the user's home. The second one is loaded just before the simulated power failure. */
 export const ARCHIVES = {
   web: { name: TEST_IMAGE, path: `${HOME}/web.tar` },
   late: { name: 'kubelab-test/late:1', path: `${HOME}/late.tar` },
 } as const;
 
-/** The members' image, under the name by which the `docker` driver looks for it. */
+/** The node image, with the name that the `docker` driver looks for. */
 export const MEMBERS_ARCHIVE = `${HOME}/members.tar`;
 
 /** Where the arm64 guest has Node and npm. */
 export const NODE_PREFIX = `${HOME}/local`;
 
-/** What the checkout has gathered on this machine, and a clone in the guest would not have. */
+/** Local files of this checkout that a fresh clone in the guest would not have. */
 const LEFT_OUT = new Set(['.git', '.env', 'lab', 'labs', 'dist']);
 
 /**
@@ -48,7 +48,7 @@ export async function makeHomeDisk(
   await (architecture === 'arm64' ? addArm64Files(at) : addNativeFiles(at));
   const owner = `${USER.id}:${USER.id}`;
   await host('chown', '--recursive', '--no-dereference', owner, tree);
-  // With this mark the first command starts from the bundles too. From the sources it would take minutes.
+  // With this marker file, even the first command starts from the bundles. From the sources it would take minutes.
   if (architecture === 'arm64')
     await writeFile(at(`${CHECKOUT}/.cache/members/current/checked`), `${CHECKOUT}\n`);
   await makeDisk(tree, disk, `root_owner=${owner}`);

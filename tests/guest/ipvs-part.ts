@@ -33,7 +33,7 @@ const SERVICE = {
   },
 };
 
-/** The pod `a` may connect to nobody but itself. */
+/** The pod `a` may only connect to itself. */
 const POLICY = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
@@ -41,7 +41,7 @@ const POLICY = {
   spec: { podSelector: { matchLabels: { name: 'a' } }, policyTypes: ['Egress'] },
 };
 
-/** A line of the shell that asks four times. Each line of its output is a pod's name and the client's address, or `nobody`. */
+/** A shell command that makes four requests. Each output line has a pod's name and the client's address, or `nobody`. */
 const fourTimes = (get: string, host: string) =>
   `for i in 1 2 3 4; do timeout 5 ${get} "http://${host}/cgi-bin/who" 2>/dev/null || echo nobody; done`;
 
@@ -53,7 +53,7 @@ const linesOf = (text: string) =>
     .toSorted();
 const namesOf = (answers: readonly string[]) => answers.map((answer) => answer.split(' ')[0]).join(' ');
 
-/** The tests of kube-proxy's mode `ipvs`, which the guest's kernel has. */
+/** The tests of kube-proxy's `ipvs` mode, which the guest's kernel supports. */
 export function ipvsPart(guest: Guest): void {
   const cluster = new Cluster(guest);
   let a: Pod;
@@ -75,7 +75,7 @@ export function ipvsPart(guest: Guest): void {
     });
   const balancerIp = () => field('service/web', '.status.loadBalancer.ingress[0].ip');
 
-  step('a lab comes up in the mode ipvs, with a pod on each node', async () => {
+  step('a lab starts in ipvs mode, with a pod on each node', async () => {
     await guest.ok('root', `${UP} --proxy-mode ipvs`);
     await cluster.connect(await guest.ok('root', 'cat ~/.kubelab/lab/kubeconfig'));
     await guest.ok('root', `./kubelab load ${ARCHIVES.web.path}`);
@@ -121,13 +121,13 @@ export function ipvsPart(guest: Guest): void {
     },
   );
 
-  step("the node's own servers do not answer at a Service's address", async () => {
+  step("the node's own servers are not reachable at a Service's address", async () => {
     const knock = (host = '') =>
       cluster.exec(a, `nc -w 3 ${host} 10250 </dev/null && echo open || echo shut`);
     assert.deepEqual([await knock(a.status.hostIP), await knock(SERVICE_IP)], ['open\n', 'shut\n']);
   });
 
-  step('a NetworkPolicy holds for connections through a Service', async () => {
+  step('a NetworkPolicy applies to connections through a Service', async () => {
     await cluster.create(POLICY);
     await answer('a a nobody nobody', () => fromPod(SERVICE_IP));
     await cluster.kubectl(['delete', 'networkpolicy/mute']);

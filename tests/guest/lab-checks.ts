@@ -6,7 +6,7 @@ import { ARCHIVES } from './home-disk.ts';
 import { step } from './steps.ts';
 import { GREEDY, KEEPER, LATE, WEB, WEB_HOST } from './workloads.ts';
 
-/** What differs between the ways in which a lab runs. The commands are lines of the guest's shell. */
+/** The parts that depend on how the lab is run. The commands run in the guest's shell. */
 export interface GuestLab {
   readonly guest: Guest;
   readonly cluster: Cluster;
@@ -20,7 +20,7 @@ export interface GuestLab {
   readonly down: string;
 }
 
-/** The kubelet looks at its memory every ten seconds. */
+/** The kubelet checks memory usage every ten seconds. */
 const THREE_MEASUREMENTS = 'sleep 30';
 
 export async function onlyPod({ cluster }: GuestLab, app: string, ...more: readonly string[]): Promise<Pod> {
@@ -34,7 +34,7 @@ async function connect({ guest, cluster, login, printKubeconfig, nodes }: GuestL
   await cluster.readyNodes(nodes);
 }
 
-/** The web server answers a pod by the name of its Service, and the guest through its Ingress. */
+/** The web server is reachable from a pod by its Service name, and from the guest through its Ingress. */
 export async function webAnswers(lab: GuestLab): Promise<void> {
   const isWeb = async (answer: string) => answer.startsWith(`${(await onlyPod(lab, 'web')).metadata.name} `);
   await soon('the Service answers', async () =>
@@ -49,7 +49,7 @@ export async function webAnswers(lab: GuestLab): Promise<void> {
 
 /** The memory in MiB that `kubectl top` shows in each row. */
 async function topMi({ cluster }: GuestLab, ...words: readonly string[]): Promise<number[]> {
-  const table = await soon('top has figures', () => cluster.kubectl(['top', ...words, '--no-headers']));
+  const table = await soon('top shows the usage', () => cluster.kubectl(['top', ...words, '--no-headers']));
   return [...table.matchAll(/ (\d+)Mi\b/g)].map(([, mi]) => Number(mi));
 }
 
@@ -89,7 +89,7 @@ export function checkPods(lab: GuestLab): void {
     assert.ok(mi < 16, `${mi} MiB`);
   });
 
-  step("memory that another program takes is not the nodes': nothing is evicted", async () => {
+  step('memory used by another program does not count against the nodes, so nothing is evicted', async () => {
     const before = await onlyPod(lab, 'keeper');
     const size = `${lab.nodeMemoryMi}M`;
     await guest.ok(
@@ -107,17 +107,17 @@ export function checkPods(lab: GuestLab): void {
   });
 }
 
-/** The firewall stays on, so the lab has met it both ways: turned on beside a running lab, and there before the lab starts. */
+/** The firewall stays on, so both cases are tested: enabling it while a lab runs, and starting a lab while it is enabled. */
 export function checkFirewallAndPlug(lab: GuestLab): void {
   const { guest, cluster, login } = lab;
 
-  step('the lab goes on working when ufw is turned on', async () => {
+  step('the lab keeps working when ufw is enabled', async () => {
     await guest.ok('root', 'ufw allow 22/tcp && ufw --force enable');
     await webAnswers(lab);
   });
 
-  step('after a pulled plug the lab starts with its objects, its files and its images', async () => {
-    // The guest's own changes are safe. Whatever follows is on the disk only if the lab has seen to that.
+  step('after a power failure, the lab starts with its objects, files and images', async () => {
+    // The guest's earlier changes are now on disk. Later ones survive only if the lab syncs them itself.
     await guest.ok('root', 'sync');
     const keeper = await onlyPod(lab, 'keeper');
     await cluster.exec(keeper, 'echo kept | dd of=/data/file conv=fsync');

@@ -7,7 +7,7 @@ import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
 export function lessonPart(guest: Guest): void {
-  step("the members' image is loaded from outside", () => guest.loadImage());
+  step('the node image is loaded from the host', () => guest.loadImage());
   checkLesson(guest);
 }
 

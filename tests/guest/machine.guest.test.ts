@@ -26,7 +26,7 @@ const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   'rootless-docker': (guest) => otherEnginePart(guest, 'rootless-docker'),
 };
 
-/** This part has a guest of its own, and only runs if it is named. */
+/** This part has its own guest, and only runs if it is requested by name. */
 const ARM64 = 'arm64';
 
 const named = process.env.KUBELAB_GUEST_PARTS?.split(' ').filter(Boolean) ?? [];

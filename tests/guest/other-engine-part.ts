@@ -72,7 +72,7 @@ export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void 
 
   checkKill(lab);
 
-  step('the lab is removed, including files of subordinate ids', async () => {
+  step('the lab is removed, including files owned by subordinate user IDs', async () => {
     const foreign = `~${login}/.kubelab/lab/images/foreign`;
     await guest.ok('root', `mkdir -p ${foreign}/folder && chown -R 100999:100999 ${foreign}`);
     await guest.ok(login, lab.down);

@@ -139,7 +139,7 @@ async function build(recipe: SystemRecipe, folder: string): Promise<void> {
 
 /** Turns a folder into a sparse file with an ext4 file system, and removes the folder. */
 export async function makeDisk(tree: string, disk: string, ...options: readonly string[]): Promise<void> {
-  // The guest would otherwise spend its first minutes on writing the empty tables.
+  // The guest would otherwise spend its first minutes initializing the inode tables.
   const extended = ['lazy_itable_init=0', ...options].join();
   await host('mke2fs', '-t', 'ext4', '-E', extended, '-d', tree, disk, '20G');
   await rm(tree, { recursive: true });

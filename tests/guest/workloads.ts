@@ -23,7 +23,10 @@ function runOnce(name: string, more: object): object {
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
 }
 
-/** One server that begins on the second node, behind a Service and an Ingress. It leaves a dead node without upstream's five minutes. */
+/**
+ * One server that starts on the second node, behind a Service and an Ingress. It is evicted from a dead node without the usual five-minute
+ * delay.
+ */
 export const WEB = [
   deployment('web', 1, {
     containers: [container({ resources: { limits: WEB_LIMITS } })],

@@ -12,13 +12,13 @@ export function findBrowser(): string | undefined {
   return NAMES.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
 }
 
-/** Started without the sandbox, which root may not use. It only opens the lab's own page. */
+/** Chromium's sandbox is disabled for root, which cannot use it. The browser only opens the lab's dashboard. */
 export async function launchBrowser(executablePath: string): Promise<Browser> {
   const { chromium } = await import('playwright-core');
   return chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] });
 }
 
-/** Opens the address that the command line printed, and waits for the board. The page is built when it is opened for the first time. */
+/** Opens the address that the command line printed, and waits for the board. The dashboard is built on first use. */
 export async function openPage(
   browser: Browser,
   url: string,

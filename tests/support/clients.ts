@@ -8,8 +8,8 @@ import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, type TestLab } from './lab.ts';
 
 /**
- * Client programs that people have, each for its main purpose: Python's, Ruby's and Ansible's libraries, kpt, and an operator written with
- * the JavaScript client. Debian has all but kpt, which neither Debian nor npm has: it is tested where it is installed.
+ * Tests with common client programs: the Python, Ruby and Ansible libraries, kpt, and an operator written with the JavaScript client. kpt
+ * is in neither Debian nor npm, so it is only tested where it is already installed.
  */
 const SITES = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -131,7 +131,7 @@ const PLAYBOOK = JSON.stringify([
   },
 ]);
 
-/** `title` says what a user lacks if the test is skipped. */
+/** `title` names the missing program in the reason for skipping. */
 function isMissing(title: string, command: string, words: readonly string[]): string | false {
   try {
     execFileSync(command, words, { stdio: 'ignore' });
@@ -162,7 +162,7 @@ export function testClientLibraries(lab: TestLab): void {
 
 /** Declares the tests of Ansible and kpt, within a suite whose lab is up. */
 export function testDeploymentTools(lab: TestLab): void {
-  test('a playbook with kubernetes.core brings a Deployment up, waits, and takes it away', {
+  test('an Ansible playbook with kubernetes.core creates a Deployment, waits for it, and deletes it', {
     skip: isMissing('ansible (kubernetes.core)', 'ansible-doc', ['kubernetes.core.k8s']),
   }, async () => {
     const playbook = join(lab.home, 'playbook.json');
@@ -171,7 +171,7 @@ export function testDeploymentTools(lab: TestLab): void {
     must('ansible-playbook', run);
   });
 
-  test('kpt applies a package, waits for it, and prunes what has left it', {
+  test('kpt applies a package, waits for it, and prunes objects that were removed from it', {
     skip: isMissing('kpt, which neither Debian nor npm has,', 'kpt', ['version']),
   }, async () => {
     const folder = join(lab.home, 'package');

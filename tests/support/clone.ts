@@ -24,7 +24,7 @@ export async function writeFreshClone(folder: string, lineEnd: '\n' | '\r\n' = '
   }
 }
 
-/** Adds what a clone's build needs on this machine, as a user would by hand: the base, private authorities and npm's registry. */
+/** Adds what a clone's build needs on this machine, as a user would by hand: the base image, private CAs and the npm registry. */
 export async function addCompanyFiles(folder: string): Promise<void> {
   const { npmrc, authorities } = await readNpmSettings();
   await writeFile(join(folder, '.env'), `NODE_BASE=${await baseImage(() => undefined)}\n`);

@@ -27,7 +27,7 @@ const LINES: readonly (readonly [typed: string, args: readonly string[]])[] = [
   ['kubelab kill --name missing my\t', ['kill', '--name', 'missing', 'my']],
 ];
 
-/** Answers the completion script with the real command, and records any other call instead of running it. */
+/** Passes calls from the completion script to the real command, and records any other call instead of running it. */
 const RECORDER = `#!/bin/sh
 [ "$1" != completion ] || exec "$REAL_KUBELAB" "$@"
 printf '%s\\n' "$@" >"$HOME/args.new" && mv "$HOME/args.new" "$HOME/args"

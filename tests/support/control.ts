@@ -11,11 +11,11 @@ interface ControlledLab {
   }[];
 }
 
-/** Logs in to a lab's page as a browser does. `read` gives the lab as the page sees it. */
+/** Logs in to a lab's dashboard like a browser. `read` returns the lab's state as the dashboard sees it. */
 export async function visitPage(address: string) {
   const { origin } = new URL(address);
   const cookie = (await fetch(address)).headers.get('set-cookie')?.split(';')[0] ?? '';
-  assert.ok(cookie, 'the address gives a cookie');
+  assert.ok(cookie, 'the dashboard sets a cookie');
   const read = async () => {
     const response = await fetch(`${origin}/control/v1/lab`, { headers: { cookie } });
     const text = await response.text();
@@ -25,7 +25,7 @@ export async function visitPage(address: string) {
   return { origin, cookie, read };
 }
 
-/** Tries the page's actions on a member, and undoes them. Returns the way to further actions. */
+/** Tries the dashboard's actions on a component, and undoes them. Returns a function that runs further actions. */
 export async function checkControl(
   address: string,
   member: string,
@@ -37,7 +37,7 @@ export async function checkControl(
     assert.equal(response.status, 200, `${operation}: ${await response.text()}`);
   };
   const one = async () => (await read()).members.find(({ name }) => name === member);
-  await eventually("the store's members tell their term", async () =>
+  await eventually('the etcd members report their term', async () =>
     (await read()).members.some(({ store }) => (store?.term ?? 0) > 0),
   );
   const stores = (await read()).members.map(({ name }) => name).filter((name) => name.startsWith('etcd-'));

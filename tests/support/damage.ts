@@ -13,7 +13,7 @@ import {
   WAIT_MS,
 } from './saved-lab.ts';
 
-/** `pick` chooses one of some things, the same in each run. */
+/** `pick` chooses one item from a list, deterministically. */
 export type Damage = (lab: SavedLab, pick: <T>(things: readonly T[]) => T) => Promise<unknown>;
 
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
@@ -28,7 +28,7 @@ const isGone = (lab: SavedLab, path: string) =>
     WAIT_MS,
   );
 
-/** What people do to the objects of a furnished lab. */
+/** Ways to damage the objects of a lab that `furnish` has filled. */
 export const OF_OBJECTS = {
   scaled: (lab, pick) => lab.ask('PATCH', `${APPS}/deployments/web`, { spec: { replicas: pick([0, 1, 9]) } }),
   'rolled out': (lab) =>
@@ -87,7 +87,7 @@ export const OF_OBJECTS = {
   },
 } satisfies Record<string, Damage>;
 
-/** After these the API is of no use. */
+/** Damage that makes the API unusable. */
 export const OF_THE_API = {
   'a webhook refuses everything'(lab) {
     const rules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*/*'] }];
@@ -100,7 +100,7 @@ export const OF_THE_API = {
       webhooks,
     });
   },
-  // The administrator's own binding may go before the last of them.
+  // The administrator's own binding may be deleted before the others.
   'RBAC wiped': (lab) =>
     lab
       .ask('DELETE', `${RBAC}/clusterroles`)

@@ -9,7 +9,7 @@ import { execute } from './lab.ts';
 
 const IP_FORWARD = '/proc/sys/net/ipv4/ip_forward';
 
-/** Why there can be no engine for tests, or false. Does not start one. */
+/** The reason why tests cannot have a Docker engine, or false. Does not start one. */
 export async function engineUnavailable(): Promise<string | false> {
   if (!(await runs('docker', ['--version']))) return 'docker is not installed';
   if (await runs('docker', ['version'])) return false;
@@ -20,8 +20,8 @@ export async function engineUnavailable(): Promise<string | false> {
 }
 
 /**
- * Like `engineUnavailable`, but first waits until no other test file uses the engine. Its tags, its volumes and the ports in
- * `docker-compose.yml` exist once on a machine, and so does the bridge of an engine that a test starts.
+ * Like `engineUnavailable`, but first waits until no other test file uses the engine. Image tags, volumes, the ports in
+ * `docker-compose.yml` and the engine's bridge are all shared by the whole machine.
  */
 export async function reserveEngine(): Promise<string | false> {
   await waitForTurn('engine');
@@ -53,7 +53,7 @@ export async function startEngine(): Promise<() => Promise<void>> {
     await rm(folder, { recursive: true, force: true });
     if (!hadBridge) await execute('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
     await restoreFirewall(firewall);
-    // The labs of another run of the tests may need it meanwhile.
+    // The labs of a concurrent test run may still need IP forwarding.
     if ((await otherClaims('')).every(({ subnet }) => subnet === 0)) writeFileSync(IP_FORWARD, forward);
   };
   try {
@@ -67,8 +67,8 @@ export async function startEngine(): Promise<() => Promise<void>> {
 }
 
 /**
- * The engine has its firewall rules, as users' engines do. `KUBELAB_TEST_IMAGES` names a folder in which the engines of a whole run keep
- * their images and the cache of their builds.
+ * The engine manages its firewall rules, as it does for users. All engines of one test run share their images and build cache in the folder
+ * `KUBELAB_TEST_IMAGES`.
  */
 function daemonFlags(folder: string): string[] {
   return [
@@ -105,7 +105,7 @@ async function saveFirewall(): Promise<string> {
   return (await execute('iptables-save', []).catch(() => undefined))?.stdout ?? '';
 }
 
-/** An engine leaves its chains and the policy DROP behind. Rules that others have added in the meantime stay. */
+/** An engine leaves its chains and the DROP policy behind. Rules that other programs have added in the meantime are kept. */
 async function restoreFirewall(before: string): Promise<void> {
   if (before.includes(':DOCKER ')) return;
   const policy = /^:FORWARD DROP/m.test(before) ? 'DROP' : 'ACCEPT';

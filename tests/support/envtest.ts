@@ -17,7 +17,7 @@ const START_MS = 90_000;
 /** The programs must find their Node by themselves. */
 const env = { PATH: '/nowhere' };
 
-/** A serving certificate as envtest makes them. Its authority is known to the test only. */
+/** A serving certificate like those of envtest. Only the test knows its CA. */
 export async function servingCertificate(): Promise<KeyPair & { readonly ca: string }> {
   const authority = await createAuthority('envtest-environment', Date.now());
   const names = { commonName: 'localhost', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] };
@@ -71,7 +71,7 @@ export async function startEnvtest(
 
   const serving = await servingCertificate();
   const users = await createAuthority('envtest-environment', Date.now());
-  // Tokens are signed with the key of an authority, and verified with its certificate.
+  // Tokens are signed with a CA's key, and verified with its certificate.
   const signer = await createAuthority('envtest-environment', Date.now());
   const files = {
     'apiserver.crt': serving.cert,
@@ -115,7 +115,7 @@ export async function startEnvtest(
     addUser,
     clientWith,
     admin: clientWith(await addUser('admin', ['system:masters'])),
-    /** Signals the process group of the API server and then that of the store. Returns their exit codes. */
+    /** Signals the API server's process group and then etcd's. Returns their exit codes. */
     stop: async (): Promise<(number | null)[]> => {
       for (const child of children) {
         process.kill(-Number(child.pid), 'SIGTERM');
@@ -126,7 +126,7 @@ export async function startEnvtest(
   };
 }
 
-/** Asks without credentials, and accepts any certificate. */
+/** Sends a request without credentials, and accepts any certificate. */
 function statusOf(url: string): Promise<number | undefined> {
   const get = url.startsWith('https:') ? getHttps : getHttp;
   return new Promise((resolve, reject) => {

@@ -8,7 +8,7 @@ interface ClaimRequest {
   readonly claims: readonly { readonly uid: string; readonly name: string }[];
 }
 
-/** A driver for dynamic resources as it runs on a node. All its claims get one device, which needs nothing on the machine. */
+/** The node plugin of a dynamic resource allocation driver. All its claims get one fake device. */
 export class GpuDriver {
   readonly prepared = new Set<string>();
   readonly #server = new GrpcServer();
@@ -57,7 +57,7 @@ export class GpuDriver {
     });
   }
 
-  /** `socket` lies in the kubelet's folder `plugins_registry`, where it finds the driver. */
+  /** `socket` must be in the kubelet's `plugins_registry` folder, where the kubelet discovers drivers. */
   async listen(socket: string): Promise<void> {
     this.#listener = createServer((connection) => this.#server.serve(connection));
     this.#listener.listen(socket);

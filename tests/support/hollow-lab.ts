@@ -8,7 +8,7 @@ import { TestLab } from './lab.ts';
 
 const WAIT_MS = 60_000;
 
-/** A hollow lab with the smallest control plane, and the questions that tests of many nodes ask it. */
+/** A hollow lab with the smallest control plane, and helpers for tests with many nodes. */
 export class HollowLab extends TestLab {
   #client: KubeClient | undefined;
 
@@ -60,7 +60,7 @@ export class HollowLab extends TestLab {
     await this.client.create(Deployment, { metadata: { name: 'web', namespace: 'default' }, spec });
   }
 
-  /** Resolves with the ready pods, once they are so many and none is on one of these nodes. */
+  /** Resolves with the ready pods once there are `count` of them, ignoring those on the nodes in `notOn`. */
   readyPods(count: number, notOn: readonly string[] = []): Promise<Pod[]> {
     const areReady = async () => {
       const { items } = await this.client.list(Pod, { namespace: 'default' });

@@ -1,7 +1,7 @@
 import { PassThrough, Readable } from 'node:stream';
 import { Exec, type KubeConfig, type V1Status } from '@kubernetes/client-node';
 
-/** All that is written to it, as text. */
+/** Collects everything that is written to it as text. */
 export class Sink extends PassThrough {
   text = '';
   constructor() {
@@ -18,7 +18,7 @@ export interface ExecRequest {
   readonly input?: string | undefined;
 }
 
-/** Runs a command with the JavaScript client, and returns its output and how it ended. */
+/** Runs a command with the JavaScript client, and returns its output and exit status. */
 export async function execWithClient(
   config: KubeConfig,
   { namespace, pod, container, command, input }: ExecRequest,

@@ -13,7 +13,7 @@ interface EndingLab {
 const KUBELAB = resolve(import.meta.dirname, '../../kubelab');
 const TIMEOUT_MS = 180_000;
 
-/** Whether a test of this process has failed so far. Its exit code only tells at the end. */
+/** Whether a test in this process has failed so far. The exit code is not known until the end. */
 let hasFailed = false;
 // Scripts use labs too, and a hook would turn them into test runs.
 if (process.argv[1]?.endsWith('.test.ts') === true)
@@ -21,7 +21,7 @@ if (process.argv[1]?.endsWith('.test.ts') === true)
     hasFailed ||= 'error' in t && Boolean(t.error);
   });
 
-/** A new folder for what is kept of a lab that is about to be removed. It stays, and is named, only if a test of this file fails. */
+/** Creates a folder for the logs of a lab that is about to be removed. It is kept, and its path printed, only if a test fails. */
 export function folderForLogs(lab: string): string {
   const folder = mkdtempSync(join(tmpdir(), `kubelab-logs-${lab}-`));
   process.once('exit', (code) => {
@@ -38,8 +38,8 @@ export function folderForLogs(lab: string): string {
 /**
  * Keeps the logs and a recording of a lab in such a folder.
  *
- * A test that removes its own lab has not failed yet, and recording every lab would slow all runs down. So the files of a lab of processes
- * get second names, which costs nothing, and are recorded at the end if need be. Containers have to be asked while they exist.
+ * Recording every lab would slow down every run, and a test may still fail after it has removed its lab. So the files of a lab of processes
+ * are hard-linked, and only recorded at exit if a test has failed. Containers must be recorded while they exist.
  */
 export async function keepForFailure(lab: EndingLab): Promise<void> {
   if (!existsSync(lab.folder)) return;

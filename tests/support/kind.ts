@@ -21,13 +21,13 @@ export class KindCaller {
     };
   }
 
-  /** Runs a line of shell in the caller's directory. */
+  /** Runs a shell command in the caller's directory. */
   run(line: string, options: RunOptions = {}): Promise<Outcome> {
     const env = { ...this.#env, ...options.env };
     return execute('sh', ['-ec', `cd "$0"; ${line}`, this.home], { timeoutMs: 600_000, ...options, env });
   }
 
-  /** The stdout of a line that has to succeed. */
+  /** Runs a shell command that must succeed, and returns its stdout. */
   async output(line: string, options?: RunOptions): Promise<string> {
     return must(line, await this.run(line, options));
   }

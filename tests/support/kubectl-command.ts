@@ -33,7 +33,7 @@ export async function onBareMachine(lab: TestLab, programs: readonly string[], m
   };
 }
 
-/** With an installed kubectl: files, standard input and the exit code are kubectl's own. */
+/** Checks that an installed kubectl gets its files and standard input, and that its exit code is passed on. */
 export async function checkInstalledKubectl(lab: TestLab): Promise<void> {
   const map = (name: string) => JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } });
   const file = join(lab.home, 'a map.json');
@@ -48,7 +48,7 @@ export async function checkInstalledKubectl(lab: TestLab): Promise<void> {
   assert.match(gone.stderr, /configmaps "none" not found/);
 }
 
-/** Without one: it is only fetched with consent, a wrong file is not kept, and the right one is fetched once. */
+/** Checks that kubectl is downloaded only with consent and only once, and that a corrupt download is discarded. */
 export async function checkFetchedKubectl(lab: TestLab): Promise<void> {
   const program = '#!/bin/sh\necho "$KUBECONFIG $*"\n[ "$1" = wait ] && read -r line\nexit 7\n';
   const asked: string[] = [];
@@ -85,7 +85,7 @@ export async function checkFetchedKubectl(lab: TestLab): Promise<void> {
   }
 }
 
-/** In a lab of containers the image's kubectl is taken, and nothing is fetched. */
+/** Checks that a lab of containers uses the image's kubectl, and downloads nothing. */
 export async function checkKubectlOfImage(lab: TestLab): Promise<void> {
   const machine = await onBareMachine(lab, ['docker'], 'file:///no-mirror');
   const names = must('kubelab kubectl', await machine.run(['get', 'nodes', '-o', 'name']));

@@ -19,7 +19,7 @@ export interface RunOptions {
   readonly timeoutMs?: number;
 }
 
-/** Runs a program to its end. */
+/** Runs a program and waits for it to exit. */
 export function execute(
   command: string,
   args: readonly string[],
@@ -152,5 +152,5 @@ export function installedKubectls(versions: readonly string[]): Map<string, stri
   return found;
 }
 
-/** A lab extends the grace period of its nodes while the machine is busy, for example with another test file. The bench measures the speed. */
+/** Generous, because a lab extends its nodes' grace period while the machine is busy. The benchmark measures the actual speed. */
 export const NOT_READY_MS_MAX = 60_000;

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { findProgram } from '../../packages/lab/src/tools.ts';
 
-/** Why lessons cannot be played on the `netns` driver here, or false. */
+/** The reason why lessons cannot run with the `netns` driver here, or false. */
 export async function lessonsUnavailable(): Promise<string | false> {
   if (process.getuid?.() !== 0) return 'needs root for network namespaces';
   if (!['/usr/sbin/dockerd', '/usr/bin/dockerd'].some(existsSync)) return 'dockerd is not installed';

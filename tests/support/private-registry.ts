@@ -7,7 +7,7 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { execute, must } from './lab.ts';
 import { configOf, layerOf, sha256 } from './test-image.ts';
 
-/** Servers as a company has them: with certificates of an authority of its own, a login, and a proxy in front. */
+/** Servers as in a corporate network: with certificates from a private CA, a login, and a proxy in front. */
 
 /** The machine's address on the engine's own network, which containers reach. */
 export async function addressForContainers(): Promise<string> {
@@ -19,13 +19,13 @@ export interface PrivateServer {
   readonly server: Server;
   /** `address:port` */
   readonly host: string;
-  /** The certificate of the authority. */
+  /** The CA certificate. */
   readonly authority: string;
 }
 
 export async function startPrivateServer(address: string): Promise<PrivateServer> {
   const authority = await createAuthority('a company', Date.now());
-  // Behind a proxy npm takes a server that has only an address for `localhost`.
+  // Behind a proxy, npm expects the name `localhost` in the certificate of a server that has only an IP address.
   const request = {
     commonName: 'server',
     ipAddresses: [address],

@@ -51,7 +51,7 @@ export function definitionOf(kind: string, spec: object = { 'x-kubernetes-preser
   };
 }
 
-/** A light lab with a small store of three members and encrypted Secrets. It is compared through its API, as users see it. */
+/** A light lab with three small etcd members and encrypted Secrets. Its state is compared through the API, as users see it. */
 export class SavedLab extends TestLab {
   #access: { readonly server: string; readonly agent: Agent } | undefined;
 
@@ -101,7 +101,7 @@ export class SavedLab extends TestLab {
     return (await this.ask<{ items: Item[] | null }>('GET', path)).items ?? [];
   }
 
-  /** Makes an application with objects of many kinds, and waits until it is at rest. */
+  /** Creates an application with objects of many kinds, and waits until it has settled. */
   async furnish(): Promise<void> {
     const workload = (name: string, spec: object) => ({
       metadata: { name },
@@ -146,7 +146,7 @@ export class SavedLab extends TestLab {
     );
   }
 
-  /** Every object that the API lists, by its path, without what a reset leaves to running processes. */
+  /** Every object that the API lists, by path, without the fields that running processes update after a reset. */
   async contents(): Promise<Record<string, object>> {
     const { groups } = await this.ask<{ groups: { preferredVersion: { groupVersion: string } }[] }>(
       'GET',
@@ -171,7 +171,7 @@ export class SavedLab extends TestLab {
     return Object.fromEntries(found.flat(2));
   }
 
-  /** Names and uids have to be right at once, and statuses as soon as the controllers have seen the pods. */
+  /** Names and UIDs must match immediately, and statuses as soon as the controllers have seen the pods. */
   async assertContents(saved: Record<string, object>, what: string): Promise<void> {
     const uids = (contents: Record<string, object>) =>
       Object.entries(contents).map(([path, item]) => `${path} ${(item as Item).metadata.uid}`);
@@ -194,7 +194,7 @@ export class SavedLab extends TestLab {
 }
 
 function lasting(resource: string, item: Item): object {
-  // Kubelets and controllers leave the times of their reports there.
+  // Kubelets and controllers write timestamps there.
   const isReportedOn = resource === 'nodes' || resource === 'pods';
   const managedFields = item.metadata.managedFields?.filter(
     ({ subresource }) => !isReportedOn && subresource !== 'status',
@@ -209,7 +209,7 @@ function lasting(resource: string, item: Item): object {
       .toSorted();
     return { metadata: { uid: metadata.uid }, ends };
   }
-  // A hollow node that is made again gets a port that is free.
+  // A recreated hollow node gets a new free port.
   const reports = resource === 'nodes' ? { images: undefined, daemonEndpoints: undefined } : {};
   return { ...item, metadata, status: { ...item.status, conditions, ...reports } };
 }

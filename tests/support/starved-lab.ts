@@ -12,7 +12,7 @@ export interface StarvedLabOptions {
   readonly name: string;
   readonly driver: 'hollow' | 'netns';
   readonly nodes: number;
-  /** The number of processes that only compute. */
+  /** The number of busy-looping processes. */
   readonly hogs: number;
   /** Time for which the machine is busy before a node is killed. */
   readonly busyMs: number;
@@ -25,9 +25,9 @@ const HEAL_MS_MAX = 120_000;
 // Two such labs on one core would have twice the load.
 await waitForTurn('starved core');
 
-/** A lab whose members share one core with processes that only compute. No pod may be evicted except from the dead node. */
+/** A lab that shares one core with busy-looping processes. No pod may be evicted, except from the dead node. */
 export function starvedLab({ name, driver, nodes, hogs, busyMs }: StarvedLabOptions): void {
-  suite(`a starved lab of ${nodes} ${driver} nodes`, { timeout: busyMs + 10 * 60_000 }, () => {
+  suite(`an overloaded lab with ${nodes} ${driver} nodes`, { timeout: busyMs + 10 * 60_000 }, () => {
     const lab = new TestLab(name);
     after(() => lab.remove());
     const pods = async () =>
@@ -72,7 +72,7 @@ export function starvedLab({ name, driver, nodes, hogs, busyMs }: StarvedLabOpti
         const left = new Set(uids(healed));
         assert(
           kept.every(({ metadata }) => left.has(metadata.uid)),
-          'pods of living nodes were replaced',
+          'pods of healthy nodes were replaced',
         );
       } finally {
         hog.stop();

@@ -35,12 +35,12 @@ async function processes(): Promise<(readonly [pid: string, words: string])[]> {
   return [...lines.matchAll(/^ *(\d+) +(.*)$/gm)].map(([, pid = '', words = '']) => [pid, words] as const);
 }
 
-/** The command line of a process; empty if it has just ended. */
+/** The command line of a process, or an empty string if it has just exited. */
 export function commandOf(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
   } catch {
-    // The process has just ended.
+    // The process has just exited.
     return '';
   }
 }

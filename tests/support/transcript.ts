@@ -62,7 +62,7 @@ function parseStep(text: string): Step {
   return { command, isRepeated, expected: firstOutput < 0 ? [] : rest.slice(firstOutput) };
 }
 
-/** Repeats a session with this kubectl, in a new namespace that is also the folder's name. */
+/** Replays a session with this kubectl, in a new namespace and a folder of the same name. */
 export async function repeatSession(
   lab: TestLab,
   session: Session,
@@ -108,10 +108,10 @@ async function runSteps(session: Session, env: Readonly<Record<string, string>>)
   }
 }
 
-/** Older versions of kubectl read Endpoints for a Service's description, of which the server warns. */
+/** Older versions of kubectl read Endpoints to describe a Service, which makes the server send a warning. */
 const ENDPOINTS_WARNING = 'Warning: v1 Endpoints is deprecated';
 
-/** Removes what people do not see, such as the widths of columns, and what depends on the version of kubectl. */
+/** Removes irrelevant differences, such as column widths and output that depends on the kubectl version. */
 const tidy = (output: string): string =>
   output
     .split('\n')

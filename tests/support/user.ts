@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { engineSocket } from '../../packages/lab/src/drivers/docker/probe.ts';
 import { execute, must, type Outcome, ROOT, type RunOptions } from './lab.ts';
 
-/** An id that no account of a usual machine has. */
+/** A user ID that is unlikely to belong to an existing account. */
 const UNUSED_ID = 61_234;
 const IS_ROOT = process.getuid?.() === 0;
 
@@ -28,7 +28,7 @@ export class TestUser {
     const modules = [join(ROOT, 'node_modules'), join(this.checkout, 'node_modules')];
     must('cp', await execute('sh', ['-c', 'cp -alT "$0" "$1" || cp -aT "$0" "$1"', ...modules]));
     if (!IS_ROOT) return;
-    // Linked files keep their owner, because they are those of the tests' own checkout too.
+    // Hard-linked files keep their owner, because the original checkout shares them.
     const unshared = ['(', '-type', 'd', '-o', '-links', '1', ')'];
     must(
       'chown',
@@ -48,7 +48,7 @@ export class TestUser {
     if (folder.startsWith(join(tmpdir(), 'kubelab-engine-'))) await chmod(folder, 0o711);
   }
 
-  /** Runs a line of the shell in the checkout, at a terminal. Both outputs are in `stdout`, and `input` is typed. */
+  /** Runs a shell command in the checkout, on a terminal. `stdout` contains both output streams, and `input` is typed. */
   async type(line: string, options: RunOptions = {}): Promise<Outcome> {
     const ids = [
       `--reuid=${this.uid}`,
@@ -76,7 +76,7 @@ export class TestUser {
       [...env, ...(IS_ROOT ? ['setpriv', ...ids] : []), ...terminal],
       options,
     );
-    // `script` types the end of its own input, which a terminal in raw mode passes on and the container's terminal echoes.
+    // `script` sends an EOF character when its input ends. A raw terminal passes it on, and the container's terminal echoes it.
     return { ...outcome, stdout: outcome.stdout.replaceAll(/\r+\n/g, '\n').replaceAll(/\^[@D]/g, '') };
   }
 
@@ -85,7 +85,7 @@ export class TestUser {
   }
 }
 
-/** Why there can be no such user at a terminal, or false. */
+/** The reason why such a user cannot be simulated here, or false. */
 export async function userUnavailable(): Promise<string | false> {
   const found = await execute('sh', ['-c', 'script --version && setpriv --version']);
   return found.code !== 0 && 'script and setpriv of util-linux are not installed';

@@ -26,7 +26,7 @@ export interface Case {
   readonly ask: string;
   /** Matches the answer including its next step. */
   readonly answer: RegExp;
-  /** The next step, where it is an edit that a person makes. `SUGGESTED` stands for the first command in it, which is the default. */
+  /** The fix, if it is a manual edit. `SUGGESTED`, the default, stands for the first command that the answer suggests. */
   readonly fix?: readonly Step[];
   /** `healthy` by default. */
   readonly after?: 'unknown' | 'gone' | RegExp;
@@ -62,7 +62,7 @@ const WORKS: Readonly<Record<string, (object: Seen) => boolean>> = {
   Service: (service) => service.spec?.['type'] !== 'LoadBalancer' || hasAddress(service),
 };
 
-/** Asks `why` in this process, which is much cheaper than the command, and follows its advice. */
+/** Runs `why` in this process, which is much cheaper than running the command, and follows its advice. */
 export class Asker {
   readonly client: KubeClient;
   readonly #lab: TestLab;

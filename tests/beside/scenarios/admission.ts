@@ -10,7 +10,7 @@ const patching = (...operations: readonly object[]) => ({
 });
 
 const HOOKS: Hooks = {
-  /** Names every fact of the review as a cause of its refusal, so that the reviews are compared. */
+  /** Rejects the request and lists every field of the review as a cause, so that the reviews can be compared. */
   echo(request) {
     const facts = [...factsOf(request)].filter(
       ([path, value]) => !/^userInfo\.(extra|uid)/.test(path) && !['null', '{}'].includes(value),

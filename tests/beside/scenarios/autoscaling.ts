@@ -10,7 +10,7 @@ const external = (name: string) => [
 ];
 
 export const autoscaling: Scenarios = {
-  /** A definition in the group of external metrics answers as their adapter would. */
+  /** A CRD in the external metrics API group stands in for a metrics adapter. */
   async 'autoscaler-by-a-metric'(s) {
     const [group, kind] = ['external.metrics.k8s.io', 'ExternalMetricValue'];
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };

@@ -4,7 +4,7 @@ async function type(s: Stage, lines: string): Promise<void> {
   for (const line of lines.trim().split(/\n\s*/)) await s.kubectl(line);
 }
 
-/** What Kubernetes' tutorials have people type. */
+/** The kubectl commands that the Kubernetes tutorials use. */
 export const commands: Scenarios = {
   async 'commands-for-a-deployment'(s) {
     await type(

@@ -3,7 +3,7 @@ import { claim, job, named, pod, podSpec, workload } from './objects.ts';
 
 type Examples = Readonly<Record<string, object>>;
 
-/** Compares the defaults, warnings and refusals of each example in a dry run. Its name shows in the query, and so in a difference. */
+/** Compares the defaults, warnings and errors of each example in a dry run. Its name is put in the query, so that diffs show it. */
 async function tryAll(
   s: Stage,
   resource: string,
@@ -235,7 +235,7 @@ const FIELDS: Readonly<Record<string, Examples>> = {
   },
 };
 
-/** Examples from the documentation of tasks, and the mistakes that people make in them. */
+/** Examples from the Tasks section of the Kubernetes documentation, and common mistakes in them. */
 export const examples: Scenarios = {
   async 'examples-of-pods'(s) {
     await s.create('runtimeclasses', {

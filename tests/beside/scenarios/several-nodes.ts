@@ -25,7 +25,7 @@ async function zones(s: Stage): Promise<void> {
     await s.patch(`nodes/node-${i + 1}`, { metadata: { labels: { [ZONE]: zone } } });
 }
 
-/** Each scenario leaves one node as the right one for each pod, and leaves the nodes schedulable. */
+/** In each scenario, every pod has exactly one correct node. All nodes are schedulable again afterwards. */
 export const severalNodes: Scenarios = {
   async 'daemons-on-nodes'(s) {
     await s.create(

@@ -49,7 +49,7 @@ function life(resource: string, owned: readonly string[], spec: object = {}) {
   };
 }
 
-/** Pods are refused by a quota, and come when it is raised. */
+/** A quota rejects the pods, which are created once it is raised. */
 function underQuota(resource: string, spec: object = {}) {
   return async (s: Stage) => {
     await s.create('resourcequotas', quota({ pods: '1' }));

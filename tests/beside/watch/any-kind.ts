@@ -20,7 +20,7 @@ import {
 const annotation = (value: string) => ({ metadata: { annotations: { note: value } } });
 const OWNER = { apiVersion: 'v1', kind: 'Node', name: 'owner', uid: '00000000-0000-0000-0000-000000000001' };
 
-/** What each kind decides for itself: its generation, its defaults, and how it is deleted. */
+/** Behaviour that is specific to each kind: its generation, its defaults, and how it is deleted. */
 export const ANY_KIND: Cases = {
   plain: [
     create(),
@@ -49,7 +49,7 @@ export const ANY_KIND: Cases = {
   ],
 };
 
-/** What all kinds share. These run for a few of them. */
+/** Behaviour that all kinds share, which is tested for only a few of them. */
 export const SHARED: Cases = {
   patches: [
     create(),

@@ -10,7 +10,7 @@ export interface Watched {
   readonly collection: string;
   /** A selector, as a query. */
   readonly query?: string;
-  /** An object that the watch selects, if the group's does not. It is created last, so its event shows that all others have arrived. */
+  /** An object that the watch selects, in case the group's sample is not selected. It is created last, so its event marks the end. */
   readonly last?: Subject['object'];
 }
 
@@ -71,7 +71,7 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
     if (group.ignoresStatus === true) continue;
     for (const [i, other] of others.entries()) {
       const [title, one] = watched[i + 1] ?? [];
-      // Which write an event of a selector belongs to, and whether it has the state from before or after it.
+      // Records which write caused each event of a filtered watch, and whether the event has the state before or after that write.
       const summary = other.map(({ object }) => ({
         version: versions.indexOf(object.metadata.resourceVersion),
         metadata: withoutOwners(object).metadata,

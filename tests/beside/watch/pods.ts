@@ -1,4 +1,4 @@
-/** The cases of pods, which alone have grace periods, bindings and evictions. */
+/** The cases for pods, the only kind with grace periods, bindings and evictions. */
 import { LONG_GRACE_SECONDS as LONG, type Watched } from './observe.ts';
 import {
   applyOnly,
