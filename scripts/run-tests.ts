@@ -19,6 +19,7 @@ import {
   filesOf,
   hasLongTests,
   type Lane,
+  occupiesCore,
   ROOT,
   runsAlone,
   usesEngine,
@@ -34,6 +35,16 @@ const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
   long: 60,
   beside: 60,
   guest: 300,
+};
+
+/** How many test processes run at once. Unit tests and long tests spend much of their time waiting, so more of them fit. */
+const JOBS: Readonly<Record<Lane, number>> = {
+  unit: availableParallelism() + 1,
+  smoke: 1,
+  e2e: 2,
+  long: 3,
+  beside: 1,
+  guest: 1,
 };
 
 const { values: flags, positionals } = parseArgs({
@@ -71,17 +82,24 @@ async function runInParallel(
 
 async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
   const files = filesOf(lane, words);
-  // Unit tests also wait for timers, so one more job than cores keeps the cores busy.
-  const jobs = Number(flags.jobs ?? (lane === 'unit' ? availableParallelism() + 1 : 2));
-  if (!(jobs > 1) || files.length < 2 || lane === 'beside' || lane === 'guest')
-    return runInOrder(lane, files);
+  const jobs = Number(flags.jobs ?? JOBS[lane]);
+  if (!(jobs > 1) || files.length < 2) return runInOrder(lane, files);
   if (lane === 'unit') return runInParallel(lane, jobs, batchesOf(files), busy);
-  const { engine = [], other = [] } = Object.groupBy(
+  const {
+    engine = [],
+    core = [],
+    other = [],
+  } = Object.groupBy(
     files.filter((file) => !runsAlone(file)).map((file) => [file]),
-    (batch) => (batch.some(usesEngine) ? 'engine' : 'other'),
+    (batch) => {
+      if (batch.some(usesEngine)) return 'engine';
+      return batch.some(occupiesCore) ? 'core' : 'other';
+    },
   );
   // The files that need the engine would only wait for each other, so one job runs them all.
-  await runInParallel(lane, jobs, other, runInParallel(lane, 1, engine));
+  const engineJob = runInParallel(lane, 1, engine);
+  await runInParallel(lane, 1, core);
+  await runInParallel(lane, jobs, other, engineJob);
   await runInOrder(lane, files.filter(runsAlone));
 }
 

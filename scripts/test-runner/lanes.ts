@@ -28,11 +28,16 @@ export function filesOf(lane: Lane, words: readonly string[]): string[] {
     .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 }
 
-/** These compare times, or load the machine on purpose. */
-const RUN_ALONE = /\/(flood\.e2e|many-nodes\.long)\.test\.ts$/;
+/** These files measure times, or load the whole machine on purpose. */
+const RUN_ALONE = /\/(flood\.e2e|many-nodes\.long|dashboard\.long)\.test\.ts$/;
 
 export function runsAlone(file: string): boolean {
   return RUN_ALONE.test(file);
+}
+
+/** Whether a file keeps one core busy on purpose, which leaves room for only one other job. */
+export function occupiesCore(file: string): boolean {
+  return read(file).includes('starvedLab(');
 }
 
 /** Whether a file waits for the machine's only Docker engine. */

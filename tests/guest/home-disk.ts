@@ -32,7 +32,7 @@ const LEFT_OUT = new Set(['.git', '.env', 'lab', 'labs', 'dist']);
 
 /**
  * Makes the disk with the user's home. The guest has no network and a slow CPU, so the checkout comes with its dependencies, bundles and
- * page, and the members' image is built here.
+ * dashboard, and the node image is built here.
  */
 export async function makeHomeDisk(
   disk: string,
