@@ -354,5 +354,5 @@ if (unavailable() !== false)
     t.after(() => lab.remove());
     await lab.ok(UP, { timeoutMs: 240_000 });
     assert.match(await lab.ok(['demo'], { timeoutMs: 240_000 }), /the frontend on node-1, node-2, node-3/);
-    assert.match(await lab.ok(['kill', 'node-2', '--watch']), /Node NotReady +\d[^]*Ready +\d/);
+    assert.match(await lab.ok(['kill', 'node-2', '--watch']), /Node NotReady +\d[^]*New pods ready +\d/);
   });
