@@ -24,8 +24,8 @@ interface Report {
 }
 
 /**
- * Runs the measures named on the command line, or all. Prints a table on standard output and progress on standard error, and writes figures
- * as JSON.
+ * Runs the benchmarks named on the command line, or all of them. Prints a table to standard output and progress to standard error, and
+ * optionally writes the results as JSON.
  */
 async function main(argv: readonly string[]): Promise<number> {
   const wanted = readArguments(argv);
@@ -55,7 +55,7 @@ async function main(argv: readonly string[]): Promise<number> {
       tookSeconds: (performance.now() - startMs) / 1000,
       rows: rows.map((row) => ({ ...row, verdict: verdictOf(row) })),
     });
-    // Written after each measure, so that results are kept if a later one is interrupted.
+    // Written after each benchmark, so that results are kept if a later one is interrupted.
     if (wanted.json !== undefined)
       await writeFile(
         wanted.json,
@@ -65,7 +65,7 @@ async function main(argv: readonly string[]): Promise<number> {
   return report.some(({ rows }) => rows.some((row) => verdictOf(row) === 'failed')) ? 1 : 0;
 }
 
-/** A failure is shown in the measure's row, and the other measures still run. */
+/** A failure is reported in the benchmark's row, and the other benchmarks still run. */
 async function runMeasure(measure: Measure, context: Parameters<Measure['run']>[0]): Promise<readonly Row[]> {
   try {
     return await measure.run(context);
@@ -99,13 +99,13 @@ const OPTIONS = {
 function readArguments(argv: readonly string[]): Wanted | undefined {
   try {
     const { values, positionals } = parseArgs({
-      args: argv.filter((word) => word !== '--'), // npm passes a second separator on
+      args: argv.filter((word) => word !== '--'), // npm passes on a second `--`
       allowPositionals: true,
       options: OPTIONS,
     });
     const unknown = positionals.find((name) => measures.every((measure) => measure.name !== name));
-    if (unknown !== undefined) throw new TypeError(`unknown measure "${unknown}"`);
-    if (values.help === true) throw new TypeError('measures:');
+    if (unknown !== undefined) throw new TypeError(`unknown benchmark "${unknown}"`);
+    if (values.help === true) throw new TypeError('benchmarks:');
     const picked = measures.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
     const rows = values.rows?.split(',') ?? [];
     const unknownRow = rows.find((row) => !BESIDE_ROWS.includes(row));

@@ -37,8 +37,6 @@ done
 for package in $packages; do
   dpkg -s "$package" >/dev/null 2>&1 || need="$need $package"
 done
-# The etcd benchmark compiles its load client.
-[ "$lane" != long ] || { [ -e /usr/include/nghttp2/nghttp2.h ] && command -v gcc >/dev/null 2>&1; } || need="$need gcc libc6-dev libnghttp2-dev libssl-dev"
 if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
   if [ -n "$need" ]; then
     echo "Installing for the tests:$need"

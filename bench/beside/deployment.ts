@@ -2,12 +2,12 @@ import type { Plane } from './plane.ts';
 import { TEMPLATE } from '../support/pod-template.ts';
 import { cpuMs, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
 
-/** All controllers run, and no scheduler. Their start is not counted: they have made the pod of another Deployment before. */
+/** Runs all controllers and no scheduler. To exclude their startup, they first create the pod of another Deployment. */
 export const deployment: Trial = {
   figures: {
-    deployment: { what: 'Deployment until its last pod is made, wall', unit: 's', atMost: 0.8 },
-    'deployment-controllers': { what: 'controllers, for a pod of the Deployment', unit: 'ms' },
-    'deployment-servers': { what: 'API server and store, for a pod of the Deployment', unit: 'ms' },
+    deployment: { what: "time until a Deployment's last pod is created", unit: 's', atMost: 0.8 },
+    'deployment-controllers': { what: 'controllers, per Deployment pod', unit: 'ms' },
+    'deployment-servers': { what: 'API server and etcd, per Deployment pod', unit: 'ms' },
   },
 
   async run(plane, { pods }) {

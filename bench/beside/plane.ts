@@ -3,6 +3,7 @@ import { closeSync, openSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { eventually, freePort } from '@kubelab/component-base/testing';
 import { type Part, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { kubelabCommand } from '@kubelab/lab/self';
@@ -10,7 +11,6 @@ import { createAuthority, createServiceAccountKeys, issueCertificate, kubeconfig
 import { endProcess } from '@kubelab/rpc/testing';
 import { UPSTREAM_DIR } from '../../tests/support/upstream.ts';
 import { spawnChild } from '../support/children.ts';
-import { KUBELAB_ENVIRONMENT } from '../support/store-cluster.ts';
 import { type Identity, Wire } from './wire.ts';
 
 export type Side = 'ours' | 'theirs';
@@ -20,10 +20,16 @@ const START_MS = 120_000;
 const STOP_MS = 5000;
 const LOG_CHARACTERS_MAX = 300;
 
-/** Upstream's scheduler and controllers send only 50 and 20 requests a second unless they are allowed more. */
+/** The environment that `./kubelab` gives every process. It caches compiled code and stops malloc from keeping an arena per thread. */
+const KUBELAB_ENVIRONMENT = {
+  NODE_COMPILE_CACHE: fileURLToPath(new URL('../../node_modules/.cache/kubelab', import.meta.url)),
+  MALLOC_ARENA_MAX: '1',
+};
+
+/** By default, upstream's scheduler and controllers are limited to 50 and 20 requests per second. */
 const UNLIMITED = { 'kube-api-qps': 10_000, 'kube-api-burst': 10_000 };
 
-/** A store and an API server on loopback, kubelab's or upstream's, with the flags that they have in common and TLS as in a lab. */
+/** etcd and an API server on loopback, from kubelab or upstream. Both sides use the same flags, and TLS as in a lab. */
 export class Plane {
   readonly wire: Wire;
   readonly #side: Side;
@@ -39,7 +45,7 @@ export class Plane {
     this.wire = new Wire(loopback(rest), identity);
   }
 
-  /** Makes the certificates; no program runs yet. One certificate serves everybody, and belongs to an administrator. */
+  /** Creates the certificates without starting anything. All components share one administrator certificate. */
   static async prepare(side: Side): Promise<Plane> {
     const folder = await mkdtemp(join(tmpdir(), 'kubelab-bench-beside-'));
     const ports = [await freePort(), await freePort(), await freePort(), await freePort()];
@@ -56,7 +62,7 @@ export class Plane {
     return plane;
   }
 
-  /** Resolves when the API server takes pods in the namespace `default`. */
+  /** Resolves when the API server accepts pods in the `default` namespace. */
   async start(): Promise<void> {
     const { client, peer, rest, grpc } = this.#ports;
     const [ca, cert, key] = [this.#file('ca'), this.#file('cert'), this.#file('key')];
@@ -89,7 +95,7 @@ export class Plane {
       'service-account-key-file': this.#file('publicKey'),
       'service-account-signing-key-file': this.#file('privateKey'),
       'authorization-mode': 'Node,RBAC',
-      // No controller would take the taint of a new node away.
+      // There is no controller to remove the taint from a new node.
       'disable-admission-plugins': 'TaintNodesByCondition',
       ...(this.#side === 'ours'
         ? { 'grpc-port': grpc }
@@ -102,7 +108,7 @@ export class Plane {
     );
   }
 
-  /** Starts a client of the API server. Kubelab's use the gRPC port, as they do in a lab. */
+  /** Starts a component that connects to the API server. kubelab's components use the gRPC port, as they do in a lab. */
   add(part: 'scheduler' | 'controller-manager'): void {
     const plugins = part === 'scheduler' ? {} : { 'flex-volume-plugin-dir': this.#file('plugins') };
     this.#spawn(part, {
@@ -120,7 +126,7 @@ export class Plane {
     return parts.flatMap((part) => this.#children.get(part)?.pid ?? []);
   }
 
-  /** Tries until it succeeds. If a program has ended meanwhile, the error has the end of its log. */
+  /** Retries until `attempt` succeeds. If a component exits in the meantime, throws an error with the end of its log. */
   async until(what: string, attempt: () => Promise<unknown>): Promise<void> {
     const findEnded = () => [...this.#children].find(([, child]) => child.exitCode !== null)?.[0];
     await eventually(what, () => findEnded() !== undefined || attempt().then(() => true), START_MS);
@@ -130,7 +136,7 @@ export class Plane {
     throw new Error(`${ended} (${this.#side}) has exited: ${log.trim().slice(-LOG_CHARACTERS_MAX)}`);
   }
 
-  /** Kubelab's programs may end by themselves, so that they can write the profile that `NODE_OPTIONS=--cpu-prof` asks for. */
+  /** kubelab's components are stopped gracefully, so that they can write their profiles under `NODE_OPTIONS=--cpu-prof`. */
   async stop(): Promise<void> {
     this.wire.close();
     for (const child of [...this.#children.values()].reverse()) {

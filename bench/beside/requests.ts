@@ -2,16 +2,16 @@ import type { Plane } from './plane.ts';
 import { byWorkers, cpuMs, createPod, megabytes, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
 import { type Format, FORMATS, type Wire } from './wire.ts';
 
-/** The number of requests for a figure about single pods, if there are that many. */
+/** The maximum number of requests for a row that measures requests for single pods. */
 const REQUESTS_MAX = 1000;
 const LISTS = 20;
-/** The number of changes that 1 and that 1,000 watchers are sent. */
+/** The number of changes to send, by the number of watchers. */
 const CHANGES = { 1: 200, 1000: 20 } as const;
 
 const MERGE = { 'content-type': 'application/strategic-merge-patch+json' };
 const APPLY = { 'content-type': 'application/apply-patch+yaml' };
 
-/** The CPU of API server and store for each kind of request, from their start on: nothing is warmed up. */
+/** Measures the CPU time of the API server and etcd for each kind of request, without a warm-up. */
 export const requests: Trial = {
   figures: {
     create: { what: 'create', unit: 'ms', atMost: 0.8 },
@@ -20,9 +20,9 @@ export const requests: Trial = {
     'list-protobuf': { what: 'list as protobuf', unit: 'ms', atMost: 0.3 },
     patch: { what: 'patch', unit: 'ms', atMost: 0.58 },
     apply: { what: 'apply', unit: 'ms', atMost: 0.64 },
-    memory: { what: 'memory of API server and store with the pods', unit: 'MB', atMost: 0.55 },
+    memory: { what: 'memory of API server and etcd with all pods', unit: 'MB', atMost: 0.55 },
     bind: { what: 'binding', unit: 'ms' },
-    status: { what: 'patch of the status', unit: 'ms' },
+    status: { what: 'status patch', unit: 'ms' },
     'watch-json-1': { what: 'patch with 1 watcher, JSON', unit: 'ms' },
     'watch-protobuf-1': { what: 'patch with 1 watcher, protobuf', unit: 'ms' },
     'watch-json-1000': { what: 'patch with 1,000 watchers, JSON', unit: 'ms' },
@@ -72,7 +72,7 @@ async function listMs(plane: Plane, format: Format): Promise<number> {
   return (await costMs(plane, work)) / LISTS;
 }
 
-/** Every watcher has a change before the next one is made, so that no server can send several at once. */
+/** Waits until every watcher has received a change before making the next one, so that servers cannot batch events. */
 async function changeMs(plane: Plane, format: Format, count: keyof typeof CHANGES): Promise<number> {
   const { wire } = plane;
   const written = Buffer.concat(await patch(wire, 'p-0', `${format}-${count}`)).toString();

@@ -3,12 +3,12 @@ import { byWorkers, cpuMs, createPod, megabytes, PODS, SERVERS, settledCpuMs, ty
 
 const ZONES = 3;
 
-/** Pods are created while the scheduler runs. Its start is not counted: it has bound one pod before. */
+/** Creates pods while the scheduler is running. To exclude its startup, it first binds one extra pod. */
 export const scheduling: Trial = {
   figures: {
-    scheduler: { what: 'scheduler, for a pod', unit: 'ms', atMost: 0.5 },
+    scheduler: { what: 'scheduler, per pod', unit: 'ms', atMost: 0.5 },
     'scheduler-memory': { what: "scheduler's memory", unit: 'MB', atMost: 1 },
-    'scheduler-servers': { what: 'API server and store, for a scheduled pod', unit: 'ms' },
+    'scheduler-servers': { what: 'API server and etcd, per scheduled pod', unit: 'ms' },
   },
 
   async run(plane, { pods, nodes }) {

@@ -15,14 +15,14 @@ export interface Size {
 export interface Figure {
   readonly what: string;
   readonly unit: Unit;
-  /** The target for ours ÷ theirs. */
+  /** The target for the ratio kubelab ÷ upstream. */
   readonly atMost?: number;
 }
 
-/** Work for a new control plane, and the figures that it gives, by the names that `--rows` takes. */
+/** A workload for a new control plane, and the rows that it measures, keyed by their names in `--rows`. */
 export interface Trial {
   readonly figures: Readonly<Record<string, Figure>>;
-  /** Figures that are not wanted may be left out. */
+  /** May omit rows that were not requested. */
   run(plane: Plane, size: Size, isWanted: (row: string) => boolean): Promise<Record<string, number>>;
 }
 
@@ -38,7 +38,7 @@ export async function cpuMs(plane: Plane, parts: readonly Part[]): Promise<numbe
   return sum(await Promise.all(plane.pidsOf(parts).map(cpuNanoseconds))) / 1e6;
 }
 
-/** The CPU that the programs have used once they are quiet again, so that the work which they put off counts too. */
+/** The CPU time that the components have used once they are idle again, which includes any deferred work. */
 export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promise<number> {
   let usedMs = await cpuMs(plane, parts);
   for (let i = 0, beforeMs = -Infinity; usedMs - beforeMs > QUIET_CPU_MS && i < QUIET_TRIES_MAX; i++) {
@@ -48,12 +48,12 @@ export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promis
   return usedMs;
 }
 
-/** Resident memory. A proportional size would favour kubelab, whose programs share Node's file with the benchmark. */
+/** Resident memory. PSS would favour kubelab, whose components share the Node.js binary with the benchmark. */
 export async function megabytes(plane: Plane, parts: readonly Part[]): Promise<number> {
   return sum(await Promise.all(plane.pidsOf(parts).map(rssMegabytes)));
 }
 
-/** Works through the numbers below `count` as a controller with several workers does. */
+/** Runs `work` for each number below `count` on several concurrent workers, as a controller would. */
 export async function byWorkers(count: number, work: (i: number) => Promise<unknown>): Promise<void> {
   let next = 0;
   const worker = async () => {

@@ -19,12 +19,12 @@ export const FORMATS = { json: 'application/json', protobuf: 'application/vnd.ku
 export type Format = keyof typeof FORMATS;
 
 const WATCHES_PER_CONNECTION = 50;
-/** The windows of client-go's connections. With Node's own, a server would spend its time waiting for room to send. */
+/** The flow-control windows of client-go. With Node's defaults, the server would spend its time waiting for window updates. */
 const STREAM_WINDOW_BYTES = 4 * 1024 * 1024;
 const CONNECTION_WINDOW_BYTES = 1024 * 1024 * 1024;
 const SILENCE_MS = 120_000;
 
-/** A client over HTTP/2 that costs little itself, because it does not decode the answers. */
+/** An HTTP/2 client that uses little CPU, because it does not decode responses. */
 export class Wire {
   readonly #server: string;
   readonly #identity: Identity;
@@ -35,7 +35,7 @@ export class Wire {
     this.#identity = identity;
   }
 
-  /** Resolves with the pieces of the answer. Throws unless it is a success in the format that was asked for. */
+  /** Resolves with the chunks of the response. Throws unless the request succeeded in the requested format. */
   async send(
     method: string,
     path: string,
@@ -57,7 +57,7 @@ export class Wire {
     );
   }
 
-  /** Resolves when a watch has shown this many objects. Upstream's server ends a watch in a burst of events, so it is resumed. */
+  /** Resolves when a watch has delivered `count` objects. Upstream's server closes a watch during a burst of events, so this resumes it. */
   async untilObjects(path: string, count: number): Promise<void> {
     const seen = new Set<string>();
     for (let resumed = ''; ; ) {
@@ -78,7 +78,7 @@ export class Wire {
   /** Opens `count` watches of the same path. Resolves when the server has accepted them all. */
   async watch(path: string, format: Format, count: number): Promise<Watches> {
     const streams: ClientHttp2Stream[] = [];
-    // Connections are opened one after the other, because upstream's server gives up on a client that is slow to greet it.
+    // Open connections one at a time, because upstream's server drops clients whose handshake is slow.
     for (let index = 1; streams.length < count; index++) {
       const session = this.#session(index);
       const length = Math.min(WATCHES_PER_CONNECTION, count - streams.length);
@@ -122,7 +122,7 @@ function isAccepted(answer: IncomingHttpHeaders, type = ''): boolean {
   return Number(answer[':status']) < 300 && (answer['content-type'] ?? '').startsWith(type);
 }
 
-/** Open watches, and the number of events that they have received together. */
+/** A set of open watches, and the total number of events that they have received. */
 export class Watches {
   readonly #streams: readonly ClientHttp2Stream[];
   #eventCount = 0;
@@ -148,8 +148,7 @@ export class Watches {
 
   async received(eventCount: number): Promise<void> {
     while (this.#eventCount < eventCount) {
-      if (this.#hasEnded)
-        throw new Error(`a watch has ended after ${this.#eventCount} of ${eventCount} events`);
+      if (this.#hasEnded) throw new Error(`a watch ended after ${this.#eventCount} of ${eventCount} events`);
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
   }
@@ -165,7 +164,7 @@ function countLines(piece: Buffer): number {
   return count;
 }
 
-/** Counts the events of one protobuf watch, each of which begins with its length in four bytes. */
+/** Counts the events of a protobuf watch. Each event has a four-byte length prefix. */
 function frameCounter(): (piece: Buffer) => number {
   let rest: Buffer = Buffer.alloc(0);
   return (piece) => {

@@ -1,39 +1,39 @@
 import type { DriverName } from '../support/drivers.ts';
 
-export type Unit = 's' | 'ms' | 'MB' | '% of a core' | '/s' | 'µs' | '×';
+export type Unit = 's' | 'ms' | 'MB' | '% of a core' | '×';
 
-/** One measured value. Without one, `skipped` or `failed` says why it was not measured. */
+/** One measured value. If there is none, `skipped` or `failed` gives the reason. */
 export interface Row {
   readonly what: string;
   readonly unit: Unit;
   readonly value?: number;
-  /** The target: it is met if the value is not greater than this. */
+  /** The target, as an upper limit for the value. */
   readonly atMost?: number;
   readonly skipped?: string;
   readonly failed?: string;
-  /** A remark that readers need to understand the number. */
+  /** A remark that helps to interpret the value. */
   readonly note?: string;
-  /** All single values in the order of measurement, for the JSON output. */
+  /** The individual values in the order of measurement, for the JSON output. */
   readonly samples?: readonly number[];
 }
 
-/** What the command line chooses of the measure `beside`. */
+/** Command-line options of the `beside` benchmark. */
 export interface Choices {
-  /** The names of the rows; none means all. */
+  /** The rows to measure. An empty list means all rows. */
   readonly rows: readonly string[];
   readonly rounds: number;
-  /** Only kubelab's programs run, and the rows have their values instead of ratios. */
+  /** Run only kubelab's components, and report values instead of ratios. */
   readonly isAlone: boolean;
 }
 
-/** The functions and facts that a measure gets from the benchmark program. */
+/** What the runner passes to each benchmark. */
 export interface BenchContext {
-  /** All drivers; the text says why one does not work on this machine. */
+  /** Maps each driver to the reason why it does not work on this machine, or to undefined if it works. */
   readonly drivers: ReadonlyMap<DriverName, string | undefined>;
-  /** `--pods`, for the measures whose size can be chosen. */
+  /** The value of `--pods`, for benchmarks with a configurable size. */
   readonly pods?: number | undefined;
   readonly choices: Choices;
-  /** The cleanup runs when the measure ends, whether it fails or not, in reverse order. */
+  /** Registers a cleanup. Cleanups run in reverse order when the benchmark ends, even if it fails. */
   defer(cleanup: () => Promise<void> | void): void;
   /** Prints a line of progress. */
   tell(line: string): void;

@@ -1,6 +1,6 @@
 /** The middle value, or the mean of the two middle ones. */
 export function median(values: readonly number[]): number {
-  if (values.length === 0) throw new Error('no values to take the median of');
+  if (values.length === 0) throw new Error('cannot take the median of an empty list');
   const sorted = values.toSorted((a, b) => a - b);
   const half = sorted.length >> 1;
   const upper = sorted[half] ?? 0;

@@ -2,7 +2,7 @@ import { type Row, verdictOf } from './measure.ts';
 
 const WIDTHS = [9, 54, 16, 16, 8];
 
-/** The rows of one measure as text: name, value, target, verdict, note. */
+/** Formats the rows of one benchmark: name, value, target, verdict and note. */
 export function renderRows(measure: string, rows: readonly Row[]): string {
   return rows
     .map((row) =>
@@ -21,10 +21,10 @@ export function renderRows(measure: string, rows: readonly Row[]): string {
     .join('\n');
 }
 
-export const HEADER = renderCells(['measure', 'what', 'value', 'figure', 'verdict', ''], WIDTHS);
+export const HEADER = renderCells(['benchmark', 'what', 'value', 'target', 'verdict', ''], WIDTHS);
 
-/** Cells in columns of these widths; the last one may be longer. */
-export function renderCells(cells: readonly string[], widths: readonly number[]): string {
+/** Pads each cell to the width of its column. The last cell may be longer. */
+function renderCells(cells: readonly string[], widths: readonly number[]): string {
   return cells
     .map((cell, i) => cell.padEnd(widths[i] ?? 0))
     .join(' ')

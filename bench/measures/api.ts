@@ -11,19 +11,19 @@ import { TEMPLATE } from '../support/pod-template.ts';
 const PODS = 1000;
 const WARM_UP = 1000;
 const LISTS = 50;
-/** Each result is the median of this many parts, because some of them contain the server's periodic work. */
+/** Each result is the median of this many chunks, because some chunks include the server's periodic work. */
 const CHUNKS = 10;
 const DEFINITIONS = 1000;
 const CUSTOM_OBJECTS = 10_000;
 const NAMESPACE = 'bench';
 const WARM = 'warm-up';
-/** No scheduler answers to this name, so the pods cost their requests only. */
+/** No scheduler has this name, so the pods cause no work beyond the benchmark's requests. */
 const SCHEDULER = 'none';
 
-/** One API server by itself: the CPU that a request costs it, then its memory with many kinds and many objects of them. */
+/** Measures one API server: its CPU time per request, and its memory with many CRDs and custom objects. */
 export const api: Measure = {
   name: 'api',
-  summary: `server CPU of each request among ${PODS} pods; memory with ${DEFINITIONS} CRDs and ${CUSTOM_OBJECTS} objects`,
+  summary: `API server CPU per request with ${PODS} pods; memory with ${DEFINITIONS} CRDs and ${CUSTOM_OBJECTS} objects`,
   async run(context) {
     const { lab, client } = await startLab(context, 'hollow', [
       '--nodes',
@@ -41,7 +41,7 @@ export const api: Measure = {
   },
 };
 
-/** Requests are sent one at a time, because the measure is their cost and not the throughput. */
+/** Sends one request at a time, because this measures the cost of a request and not throughput. */
 export async function requestRows(client: KubeClient, pid: number): Promise<Row[]> {
   for (const name of [NAMESPACE, WARM]) await client.create(Namespace, { metadata: { name }, spec: {} });
   const create = (i: number, namespace = NAMESPACE) => client.create(Pod, pod(namespace, `p-${i}`));
@@ -50,7 +50,7 @@ export async function requestRows(client: KubeClient, pid: number): Promise<Row[
     client.patch(Pod, { namespace, name: `p-${i}` }, { metadata: { labels: { step: `${i}` } } });
   const list = () => client.raw('get', `/api/v1/namespaces/${NAMESPACE}/pods`);
 
-  // The first thousand requests only warm the server up, so that compiled code is measured.
+  // Warm up the server, so that optimized code is measured.
   for (let i = 0; i < WARM_UP; i++) await create(i, WARM);
   for (let i = 0; i < WARM_UP; i++) await get(i, WARM);
   for (let i = 0; i < WARM_UP; i++) await patch(i, WARM);

@@ -15,14 +15,14 @@ const NODES_MAX = 2000;
 
 export const BESIDE_ROWS = TRIALS.flatMap(({ figures }) => Object.keys(figures));
 
-/** Kubelab's control plane and upstream's do the same work in turn. A row is the median of the rounds' ratios. */
+/** Runs the same workloads on kubelab's control plane and on upstream's, alternately. Each row is the median ratio of all rounds. */
 export const beside: Measure = {
   name: 'beside',
   summary: 'requests, watches, scheduling and a Deployment, relative to upstream Kubernetes',
   async run(context) {
     const { rows: names, isAlone } = context.choices;
     if (withoutUpstream !== false && !isAlone)
-      return [{ what: "beside Kubernetes' own programs", unit: '×', skipped: withoutUpstream }];
+      return [{ what: 'comparison with upstream Kubernetes', unit: '×', skipped: withoutUpstream }];
     await bundleMembers();
     const isWanted = (row: string) => names.length === 0 || names.includes(row);
     const rows: Row[] = [];
@@ -63,6 +63,6 @@ function rowOf(figure: Figure, ours: readonly number[], theirs: readonly number[
   if (theirs.length === 0) return { what, unit, value: median(ours), samples: ours };
   const samples = ours.map((value, i) => value / (theirs[i] ?? Number.NaN));
   const range = `${digits(Math.min(...samples))} to ${digits(Math.max(...samples))}`;
-  const note = `${digits(median(ours))} ${unit} against ${digits(median(theirs))} ${unit}; rounds ${range}`;
+  const note = `${digits(median(ours))} ${unit} vs. ${digits(median(theirs))} ${unit}; rounds ${range}`;
   return { ...figure, unit: '×', value: median(samples), note, samples };
 }

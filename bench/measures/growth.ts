@@ -12,20 +12,20 @@ import { labProcesses } from '../support/lab-processes.ts';
 
 const PODS = Number(process.env['BENCH_PODS'] ?? 600);
 const REST_S = Number(process.env['BENCH_REST_SECONDS'] ?? 10);
-/** These pods are meant to fill the API servers' histories, which keep 4,096 changes of each resource. */
+/** Enough pods to fill the API servers' watch histories, which keep 4,096 changes per resource. */
 const FIRST_PODS = 1400;
 const PODS_AT_ONCE = 200;
 const WAIT_MS = 120_000;
-/** Events and old revisions are kept for a time on purpose. Here that time is short, so that only what stays for ever is seen. */
+/** Events and old revisions are retained on purpose. A short retention time keeps them from looking like a leak. */
 const KEPT_S = 3;
-/** The store keeps its newest entries in memory until a checkpoint, up to 12 MiB. Here checkpoints come early, for the same reason. */
+/** etcd keeps up to 12 MiB of recent entries in memory until the next checkpoint, so checkpoints are made more frequent too. */
 const KEPT_ENTRIES = 200;
-/** Compiled code comes and goes. */
+/** V8 compiles and discards code all the time. */
 const NOISE_MB = 2;
 
 type Heaps = ReadonlyMap<string, number>;
 
-/** What the processes of a hollow lab hold before and after many pods were made and deleted, and after a time of rest. */
+/** Measures the memory of a hollow lab's processes before and after many pods are created and deleted, and after an idle period. */
 export const growth: Measure = {
   name: 'growth',
   summary: `memory growth of each process over ${PODS} pods (BENCH_PODS) and ${REST_S} s idle (BENCH_REST_SECONDS)`,
@@ -45,7 +45,7 @@ export const growth: Measure = {
       await forgotten(bench.client);
       return heapsOf(bench, folder);
     };
-    // The first pods fill the buffers of fixed size, and have the code compiled.
+    // The first pods fill the fixed-size buffers and warm up the code.
     const before = await churn(FIRST_PODS);
     const after = await churn(PODS);
     await delay(REST_S * 1000);
@@ -76,7 +76,7 @@ async function forgotten(client: KubeClient): Promise<void> {
   await delay(2 * KEPT_S * 1000);
 }
 
-/** Megabytes by the name and the id of each process. */
+/** The memory of each process in MB, keyed by its name and pid. */
 async function heapsOf({ lab }: BenchLab, folder: string): Promise<Heaps> {
   const heaps = new Map<string, number>();
   for (const { pid, component, isOurs } of await labProcesses(lab)) {

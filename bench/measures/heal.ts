@@ -8,7 +8,7 @@ const ROUNDS = 10;
 const REPLICAS = 6;
 const FIGURE_S = 10;
 
-/** The time from the command `kubelab kill` for a node until as many pods as before are Ready on the other nodes. */
+/** Measures the time from `kubelab kill` on a node until the original number of pods is Ready on the other nodes. */
 export const heal: Measure = {
   name: 'heal',
   summary: 'time from killing a node until all its pods are replaced and Ready',
@@ -34,7 +34,10 @@ export const heal: Measure = {
       await killed;
       await lab.ok(['start', victim]);
       await nodeReady(client, victim);
-      await pods.until('the dead pods are gone', (list) => list.length === REPLICAS && allServing(list));
+      await pods.until(
+        "the dead node's pods are deleted",
+        (list) => list.length === REPLICAS && allServing(list),
+      );
     }
     return spread(`${REPLICAS} pods on 3 nodes (${bench.driver})`, samples, FIGURE_S);
   },
@@ -50,6 +53,6 @@ function busiestNode(pods: readonly WatchedPod[]): string {
     if (spec.nodeName !== undefined) counts.set(spec.nodeName, (counts.get(spec.nodeName) ?? 0) + 1);
   }
   const [busiest] = [...counts].toSorted((a, b) => b[1] - a[1]);
-  if (busiest === undefined) throw new Error('no pod is on any node');
+  if (busiest === undefined) throw new Error('no pod is assigned to a node');
   return busiest[0];
 }

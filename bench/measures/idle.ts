@@ -63,7 +63,7 @@ function componentRow(component: string, samples: readonly Sample[]): Row {
 }
 
 function totals(ours: readonly Sample[], driver: string): Row[] {
-  const all = `all ${ours.length} of our processes (${driver})`;
+  const all = `all ${ours.length} kubelab processes (${driver})`;
   const memory = sum(ours.map(({ megabytes }) => megabytes));
   const cpu = sum(ours.map(({ cpuPercent }) => cpuPercent));
   return [

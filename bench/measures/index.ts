@@ -14,7 +14,6 @@ import { ready } from './ready.ts';
 import { record } from './record.ts';
 import { reset } from './reset.ts';
 import { services } from './services.ts';
-import { store } from './store.ts';
 import { thousand } from './thousand.ts';
 import { trace } from './trace.ts';
 
@@ -36,6 +35,5 @@ export const measures: readonly Measure[] = [
   api,
   trace,
   beside,
-  store,
   thousand,
 ];

@@ -10,7 +10,7 @@ import { bestDriver } from '../support/drivers.ts';
 
 const ROUNDS = 5;
 const FIGURE_S = 2;
-/** Duration of writing before and after each kill. */
+/** How long to write before and after each kill. */
 const STEADY_MS = 1000;
 const OUTAGE_MAX_MS = 30_000;
 const WRITE_TIMEOUT_MS = 5000;
@@ -18,7 +18,7 @@ const RETRY_MS = 10;
 
 const OBJECT = { name: 'leader-bench', namespace: 'default' };
 
-/** The store's leader is killed while a client writes through the API. Measures the longest time between two acknowledged writes. */
+/** Kills the etcd leader while a client writes through the API, and measures the longest gap between two acknowledged writes. */
 export const leader: Measure = {
   name: 'leader',
   summary: 'time from killing the etcd leader until the next acknowledged API write',
@@ -33,11 +33,11 @@ export const leader: Measure = {
       await delay(STEADY_MS);
       const before = writer.acknowledged;
       await lab.ok(['kill', name]);
-      await eventually('writes go on', () => writer.acknowledged > before + 20, OUTAGE_MAX_MS);
+      await eventually('writes resume', () => writer.acknowledged > before + 20, OUTAGE_MAX_MS);
       await writer.stop();
       const { data } = await client.get(ConfigMap, OBJECT);
-      // A failed write may have been applied all the same, but an acknowledged one must not be lost.
-      if (Number(data?.count) < writer.lastAcknowledged) throw new Error('an acknowledged write is lost');
+      // A failed write may still have been applied, but an acknowledged write must never be lost.
+      if (Number(data?.count) < writer.lastAcknowledged) throw new Error('an acknowledged write was lost');
       samples.push(writer.longestGapMs / 1000);
       context.tell(`round ${round}: ${name}: ${samples.at(-1)?.toFixed(2)} s`);
       await lab.ok(['start', name]);
@@ -47,13 +47,13 @@ export const leader: Measure = {
       `longest gap between writes (${driver})`,
       samples,
       FIGURE_S,
-      'no acknowledged write is lost',
+      'no acknowledged write was lost',
     );
   },
 };
 
 async function leaderOf(lab: TestLab): Promise<string> {
-  return eventually('the store has a leader', async () => {
+  return eventually('etcd has a leader', async () => {
     const { members } = await lab.status();
     return members.find(({ kind, role }) => kind === 'etcd' && role === 'leader')?.name;
   });
@@ -65,7 +65,7 @@ async function roleOf(lab: TestLab, name: string): Promise<string | undefined> {
 
 let count = 0;
 
-/** Writes ascending numbers one after the other. */
+/** Writes increasing numbers, one at a time. */
 class Writer {
   acknowledged = 0;
   lastAcknowledged = 0;
@@ -93,7 +93,7 @@ class Writer {
         const patch = { data: { count: String(number) } };
         await this.#client.patch(ConfigMap, OBJECT, patch, { type: 'merge', timeoutMs: WRITE_TIMEOUT_MS });
       } catch {
-        // Writes that are not acknowledged are the outage that is measured.
+        // Failed writes are expected: they are the outage being measured.
         await delay(RETRY_MS);
         continue;
       }

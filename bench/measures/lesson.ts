@@ -6,7 +6,7 @@ import { realDriver } from '../support/drivers.ts';
 const LESSONS = ['labels', 'replicas', 'services', 'rolling-update', 'configuration', 'labels'];
 const FIGURE_S = 5;
 
-/** The time from the command that begins a lesson until its introduction is shown, in a lab that has the pods of the one before. */
+/** Measures the time from starting a lesson until its introduction appears, in a lab that still has the previous lesson's pods. */
 export const lesson: Measure = {
   name: 'lesson',
   summary: 'time to switch from one lesson to the next, including reset and setup',
@@ -23,7 +23,7 @@ export const lesson: Measure = {
       samples.push((performance.now() - startMs) / 1000);
       context.tell(`${name}: ${samples.at(-1)?.toFixed(2)} s`);
     }
-    // The first lesson has started the lab.
+    // The first sample includes starting the lab.
     return spread(`the next lesson (${driver})`, samples.slice(1), FIGURE_S);
   },
 };

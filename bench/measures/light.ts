@@ -12,12 +12,12 @@ const SETTLE_S = 10;
 const WINDOW_S = 20;
 const UP_MS = 300_000;
 
-/** `kubelab up --light` from the command to its end, in turns with a start of etcd and kube-apiserver. Then many light labs at rest. */
+/** Times `kubelab up --light` and a start of etcd and kube-apiserver, alternately. Then measures many idle light labs. */
 export const light: Measure = {
   name: 'light',
   summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle ones`,
   async run(context) {
-    // The first start bundles the sources and fills the compile cache. Its lab comes to rest during the others.
+    // The first start bundles the sources and fills the compile cache. Its lab becomes idle while the others start.
     const first = await up(context, 'first');
     const [ours, theirs]: [number[], number[]] = [[], []];
     for (let round = 1; round <= ROUNDS; round++) {
@@ -35,7 +35,7 @@ export const light: Measure = {
     ];
     if (theirs.length > 0)
       rows.push({ what: 'ours ÷ theirs', unit: '×', value: median(ours) / median(theirs), atMost: 0.33 });
-    // Labs share the pages of Node's program, so one is measured before the others start.
+    // Labs share the pages of the Node.js binary, so measure one lab before the others start.
     const alone = await megabytesOf(await pidsOf(first));
     rows.push({ what: 'all processes of one lab, PSS', unit: 'MB', value: alone, atMost: 150 });
     return [...rows, ...(await sideBySide(context))];
@@ -44,7 +44,7 @@ export const light: Measure = {
 
 async function sideBySide(context: BenchContext): Promise<Row[]> {
   context.tell(`starting ${SIDE_BY_SIDE} at once, then measuring them for ${WINDOW_S} s`);
-  // Each lab's logs are cleared away when this process exits.
+  // Each lab adds an exit listener that removes its logs.
   process.setMaxListeners(0);
   const [labs, seconds] = await timed(() =>
     Promise.all(Array.from({ length: SIDE_BY_SIDE }, (_, i) => up(context, `many${i}`))),
@@ -57,8 +57,8 @@ async function sideBySide(context: BenchContext): Promise<Row[]> {
   const percent = (100 * ((await cpuSeconds()) - before)) / WINDOW_S / SIDE_BY_SIDE;
   return [
     { what: `${SIDE_BY_SIDE} started at once, until all are ready`, unit: 's', value: seconds },
-    { what: `${SIDE_BY_SIDE} at rest, PSS`, unit: 'MB', value: await megabytesOf(pids) },
-    { what: 'CPU of each at rest', unit: '% of a core', value: percent, atMost: 0.5 },
+    { what: `${SIDE_BY_SIDE} idle labs, PSS`, unit: 'MB', value: await megabytesOf(pids) },
+    { what: 'CPU per idle lab', unit: '% of a core', value: percent, atMost: 0.5 },
   ];
 }
 
@@ -69,7 +69,7 @@ async function up(context: BenchContext, purpose: string): Promise<TestLab> {
   return lab;
 }
 
-/** Certificates are made beforehand, which a lab does within its time. */
+/** Certificates are created before the timer starts, whereas a lab's time includes creating them. */
 async function startOfUpstream(): Promise<number> {
   const plane = await Plane.prepare('theirs');
   try {
@@ -79,7 +79,7 @@ async function startOfUpstream(): Promise<number> {
   }
 }
 
-/** The members run in the supervisor's process, so there is no process above them. */
+/** All components run in the supervisor's process. */
 async function pidsOf(lab: TestLab): Promise<number[]> {
   const own = (await lab.status()).members.flatMap(({ pid }) => pid ?? []);
   return (await descendants(own)).map(({ pid }) => pid);

@@ -13,14 +13,15 @@ import { startPods } from './runtimes.ts';
 
 const PODS = 100;
 const FIGURE = 1.15;
-/** What a start leaves to be done, such as its events, is counted with it: until the node has used next to nothing for a second. */
+/** Deferred work, such as sending events, counts too, so the measurement continues until the node has been nearly idle for a second. */
 const QUIET = { ms: 1_000, cpuMs: 40, tries: 10 };
 
 /**
- * The CPU of a whole node while its kubelet starts pods that were created at once, against the CPU of its containerd alone when that is
- * asked for the same sandboxes and containers by CRI, as many at a time as the kubelet starts. The node's cgroup is the counter, so programs
- * that have ended are in it. Shims, runc, the network plugin and the containers are on both sides. The kubelet, what it spawns, kube-proxy,
- * DNS and the ingress are only on ours.
+ * Compares the CPU time of a whole node while its kubelet starts a burst of pods with that of containerd alone, which gets CRI requests for
+ * the same sandboxes and containers with the same concurrency.
+ *
+ * CPU time is read from the node's cgroup, so it includes processes that have exited. Both sides include the shims, runc, the network
+ * plugin and the containers. Only the first includes the kubelet, its child processes, kube-proxy, DNS and the ingress controller.
  */
 export const podCpu: Measure = {
   name: 'pod-cpu',
@@ -35,7 +36,7 @@ export const podCpu: Measure = {
     const bench = await startLab(context, driver, ['--runtime', 'containerd', ...SMALL_LAB]);
     const image = await loadImage(bench);
     const pods = await PodWatch.start(context, bench.client);
-    // This pod stays: it is the pattern for the copies, and has made what all pods share.
+    // This pod keeps running. It is the template for the copies, and starting it creates what all pods share.
     await startPods(bench.client, pods, ['pattern'], image);
     const processes = await processesOf(bench);
     const copier = await PodCopier.of(processes.containerd, 'pattern');
@@ -53,28 +54,28 @@ export const podCpu: Measure = {
     };
     const atOnce = kubeletFlags['max-parallel-starts'].default;
     const direct = await perPod(() => Promise.all(Array.from({ length: atOnce }, copyAll)));
-    // A pod costs more the more there are, so both sides begin with the same number.
+    // The cost of a pod grows with the number of pods, so both sides start with the same number.
     await copier.removeAll();
     const ours = await perPod(async () => {
       const { running, tookMs } = await startPods(bench.client, pods, names('pod'), image);
-      if (running < count) throw new Error(`only ${running} of ${count} pods run`);
-      context.tell(`${count} pods run after ${(tookMs / 1000).toFixed(1)} s`);
+      if (running < count) throw new Error(`only ${running} of ${count} pods are running`);
+      context.tell(`${count} pods running after ${(tookMs / 1000).toFixed(1)} s`);
     });
 
     const alone = direct('node') - direct('kubelet') - direct('helpers');
     const ms = (value: number) => `${value.toFixed(1)} ms`;
     return [
       {
-        what: `CPU for each of ${count} pods: containerd alone`,
+        what: `CPU per pod (${count} pods): containerd alone`,
         unit: 'ms',
         value: alone,
         note: `of which the daemon ${ms(direct('daemon'))}, our network plugin and the launch of shims ${ms(direct('plugins'))}`,
       },
       {
-        what: `CPU for each of ${count} pods: the whole node`,
+        what: `CPU per pod (${count} pods): the whole node`,
         unit: 'ms',
         value: ours('node'),
-        note: `of which the daemon ${ms(ours('daemon'))}, the kubelet ${ms(ours('kubelet'))}, other members ${ms(ours('helpers'))}`,
+        note: `of which the daemon ${ms(ours('daemon'))}, the kubelet ${ms(ours('kubelet'))}, other components ${ms(ours('helpers'))}`,
       },
       {
         ...ratio,
@@ -95,7 +96,7 @@ async function processesOf({ lab }: BenchLab) {
     onNode.find(({ words }) => words[0]?.endsWith('containerd') === true),
     'containerd',
   );
-  // The node's entry is the parent of containerd and of all members on the node.
+  // The node's init process is the parent of containerd and of all components on the node.
   const ours = onNode.filter(
     ({ pid, parent }) => pid !== containerd.pid && [pid, parent].includes(containerd.parent),
   );

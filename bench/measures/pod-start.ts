@@ -13,9 +13,8 @@ const FIGURE = 1.5;
 const NODE = 'node-1';
 
 /**
- * The time from the event of a pod's binding to the event of its Running. It is compared with the time in which the same node's engine
- * creates and starts the same two containers (pause and app, with the same mounts and limits). One pod at a time, alternating with the
- * engine.
+ * Measures the time from a pod's binding event to its Running event. The baseline is the time that the node's engine takes to create and
+ * start the same two containers (pause and app, with the same mounts and limits). Pods and baseline runs alternate, one at a time.
  */
 export const podStart: Measure = {
   name: 'pod-start',
@@ -29,7 +28,7 @@ export const podStart: Measure = {
     const bench = await startLab(context, driver, [...SMALL_LAB, '--runtime', 'docker']);
     const image = await loadImage(bench);
     const pods = await PodWatch.start(context, bench.client);
-    // This pod stays, because its containers are the pattern for the others, and its volumes are mounted there too.
+    // This pod keeps running, because the baseline copies its containers and mounts its volumes.
     await timePod(bench.client, pods, 'pattern', image);
     const engine = await nodeEngine(bench.lab, NODE);
     const recipe = await recipeOf(engine, 'pattern');
@@ -61,10 +60,10 @@ export const podStart: Measure = {
   },
 };
 
-/** Creates the pod and returns the milliseconds between the two events. */
+/** Creates the pod and returns the milliseconds between its binding and its Running event. */
 async function timePod(client: KubeClient, pods: PodWatch, name: string, image: string): Promise<number> {
   const find = (holds: (pod: Pick<Pod, 'spec' | 'status'>) => boolean) =>
-    pods.until(`${name} is bound and runs`, (list) =>
+    pods.until(`${name} is bound and running`, (list) =>
       list.some((pod) => pod.metadata.name === name && holds(pod as Pod)),
     );
   const bound = find(({ spec }) => spec.nodeName !== undefined);

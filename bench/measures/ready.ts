@@ -10,7 +10,7 @@ const ROUNDS = 3;
 const UP_MS = 300_000;
 const FIGURES: Readonly<Record<DriverName, number>> = { netns: 12, docker: 20, hollow: 6 };
 
-/** `kubelab up` of a new lab, from the command to its end: nodes Ready, DNS answering. The first run also builds what is missing. */
+/** Times `kubelab up` for a new lab, until the nodes are Ready and DNS responds. The first run also builds anything that is missing. */
 export const ready: Measure = {
   name: 'ready',
   summary: 'time and CPU from "kubelab up" until the lab is ready, for each driver',
@@ -28,7 +28,7 @@ export const ready: Measure = {
         rows.push(
           { what: `${driver}, median of ${ROUNDS}`, ...figure, value: median(seconds), samples: seconds },
           {
-            what: `${driver}, CPU of the whole machine meanwhile`,
+            what: `${driver}, CPU of the whole machine during startup`,
             unit: 's',
             value: median(cpu),
             samples: cpu,
@@ -76,7 +76,7 @@ async function rounds(
   return { seconds, cpu };
 }
 
-/** The work of all cores so far. A start also costs CPU in engines, in the kernel and in programs that have ended. */
+/** The total CPU time of all cores so far. Startup also uses CPU in engines, in the kernel and in processes that have exited. */
 function busySeconds(): number {
   return sum(cpus().map(({ times }) => times.user + times.nice + times.sys + times.irq)) / 1000;
 }

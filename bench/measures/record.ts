@@ -9,10 +9,10 @@ const RUN_SECONDS = 600;
 const REST_SECONDS = Number(process.env.BENCH_REST_SECONDS ?? 20);
 const PODS_OF_NODE = 34;
 
-/** The size of a recording. A lab at rest writes at a steady rate, so a short rest gives the size after ten minutes. */
+/** Measures the size of a recording. An idle lab writes at a steady rate, so a short idle period is extrapolated to ten minutes. */
 export const record: Measure = {
   name: 'record',
-  summary: `the recording of ten minutes in which 100 pods are started and replaced ${ROLLOUTS} times`,
+  summary: `size of a ten-minute recording in which 100 pods are started and replaced ${ROLLOUTS} times`,
   async run(context) {
     const { pods = 100 } = context;
     const lab = new TestLab('record');
@@ -28,7 +28,7 @@ export const record: Measure = {
     const file = join(lab.home, 'run.html');
     const measure = async () => {
       const startMs = performance.now();
-      // The usual limit would hide a file that is too large.
+      // The default limit would hide a file that is too large.
       await lab.ok(['record', file, '--max-size=200M'], { timeoutMs: 900_000 });
       return {
         startMs,
@@ -36,7 +36,7 @@ export const record: Measure = {
         megabytes: (await stat(file)).size / 1e6,
       };
     };
-    // The first recording builds the page.
+    // The first recording also builds the dashboard.
     const first = await measure();
     await delay(REST_SECONDS * 1000);
     const second = await measure();
@@ -45,8 +45,8 @@ export const record: Measure = {
     const stated = pods === 100 ? { atMost: 10 } : {};
     return [
       { what: `the file after the rollouts of ${pods} pods`, unit: 'MB', value: first.megabytes },
-      { what: 'with ten more minutes at rest', unit: 'MB', value: first.megabytes + growth, ...stated },
-      { what: 'kubelab record, from the command to its end', unit: 's', value: second.seconds },
+      { what: 'after ten more idle minutes', unit: 'MB', value: first.megabytes + growth, ...stated },
+      { what: 'duration of kubelab record', unit: 's', value: second.seconds },
     ];
   },
 };

@@ -7,11 +7,11 @@ import { type DriverName, realDriver } from '../support/drivers.ts';
 
 const ROUNDS = 5;
 const PODS = 50;
-/** So many pods are deleted, and their Deployment makes as many others: ten differ from the save. */
+/** The number of pods to delete. The Deployment replaces them, so twice as many pods differ from the save. */
 const REPLACED = 5;
 const READY_MS = 180_000;
 
-/** `kubelab reset` from the command to its end, when the saved pods are Ready again and the others are gone with their containers. */
+/** Times `kubelab reset`, which returns when the saved pods are Ready again and the other pods and their containers are deleted. */
 export const reset: Measure = {
   name: 'reset',
   summary: `kubelab reset of a lab with ${PODS} pods, of which ${2 * REPLACED} differ`,

@@ -8,14 +8,14 @@ import { PodWatch, type WatchedPod } from '../support/pod-watch.ts';
 
 const ROUNDS = 5;
 const BURST = 100;
-/** The pods are given up when none has started for this time, and the row shows how many run. */
+/** If no pod starts for this long, the benchmark stops waiting and reports how many are running. */
 const STALL_MS = 120_000;
 const CREATE_TRIES = 5;
 const REMOVAL_MS = 60_000;
 const NODE = 'node-1';
 const RUNTIMES = ['docker', 'containerd'] as const;
 
-/** Both runtimes in turn, each on one node: single pods, and a hundred at once, while the node has to stay Ready. */
+/** Measures each runtime on one node: first single pods, then 100 at once, during which the node must stay Ready. */
 export async function compareRuntimes(context: BenchContext, driver: DriverName): Promise<Row[]> {
   const rows: Row[] = [];
   for (const runtime of RUNTIMES) {
@@ -56,7 +56,7 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
   return rows;
 }
 
-/** Creates the pods and returns the milliseconds until the last of them runs. */
+/** Creates the pods and returns the milliseconds until all of them are running. */
 export async function startPods(
   client: KubeClient,
   pods: PodWatch,
@@ -71,7 +71,7 @@ export async function startPods(
     let lastMs = startMs;
     for (let running = 0; running < names.length; running = count()) {
       const seen = running;
-      const next = pods.until('another one runs', (list) => list.filter(runs).length > seen, STALL_MS);
+      const next = pods.until('another pod is running', (list) => list.filter(runs).length > seen, STALL_MS);
       const atMs = await next.catch(() => undefined);
       if (atMs === undefined) break;
       lastMs = atMs;
@@ -82,7 +82,7 @@ export async function startPods(
   return { tookMs: (await followed) - startMs, running: count() };
 }
 
-/** Under load a connection may break: then the pod is created again, unless it is there. */
+/** Connections can break under load, so this retries unless the pod already exists. */
 async function createPod(client: KubeClient, name: string, image: string): Promise<void> {
   const pod = {
     metadata: { name, namespace: 'default', labels: { app: 'bench' } },
@@ -111,7 +111,7 @@ async function removeAll(client: KubeClient, pods: PodWatch): Promise<void> {
         client.delete(Pod, { name, namespace: 'default' }, { gracePeriodSeconds: 0 }),
       ),
   );
-  await pods.until('all are gone', (list) => list.length === 0, REMOVAL_MS);
+  await pods.until('all pods are deleted', (list) => list.length === 0, REMOVAL_MS);
 }
 
 /** Counts how often the node becomes not Ready. */

@@ -15,7 +15,7 @@ const CHANGES = 20;
 const FIGURE_S = 1;
 const NAMESPACE = 'default';
 
-/** The changes of the packet rules in each node's kernel. */
+/** Watches the packet filter rules in each node's kernel. */
 class RuleWatch {
   readonly #seen = new Map<string, Map<string, number>>();
   readonly #nodes: readonly string[];
@@ -57,7 +57,7 @@ class RuleWatch {
 }
 
 /**
- * A thousand Services with five endpoints each, and then also two hundred policies. Measures the cost of one change, and the time until
+ * Creates 1,000 Services with five endpoints each, and later 200 NetworkPolicies. Measures the CPU time of one change, and the time until
  * every node has applied it.
  */
 export const services: Measure = {
@@ -119,7 +119,7 @@ async function measure(
 ): Promise<Row[]> {
   const proxies = await Promise.all(nodes.map((node) => proxyOf(lab, node)));
   const used = async () => sum(await Promise.all(proxies.map(async (pid) => (await cpuSeconds(pid)) ?? 0)));
-  // One change that is not counted, after which all earlier ones have been processed too.
+  // Wait for one unmeasured change, so that all earlier changes have been processed.
   await watch.reached(await change(CHANGES));
   const before = await used();
   const samples: number[] = [];
@@ -132,7 +132,7 @@ async function measure(
   return [
     ...spread(`${what} on ${nodes.length} nodes`, samples, FIGURE_S),
     {
-      what: `${what}: CPU of the helpers of a node`,
+      what: `${what}: CPU of kube-proxy's process`,
       unit: 'ms',
       value: milliseconds,
       note: `median time ${median(samples).toFixed(2)} s`,
@@ -140,7 +140,7 @@ async function measure(
   ];
 }
 
-/** The pid on this machine of the process with the node's kube-proxy. */
+/** The host pid of the process that runs the node's kube-proxy. */
 async function proxyOf(lab: BenchLab['lab'], node: string): Promise<number> {
   const pid = (await lab.status()).members.find(({ name }) => name === node)?.pid;
   const found = (await descendants(pid === undefined ? [] : [pid])).find(({ words }) =>

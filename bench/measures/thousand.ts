@@ -14,7 +14,7 @@ const PODS_PER_SECOND = 150;
 const HEAL_S = 30;
 const WAIT_MS = 300_000;
 
-/** A hollow lab with a node for every ten pods: its start, one Deployment of all the pods, and the death of a tenth of the nodes. */
+/** Starts a hollow lab with one node per ten pods, creates one Deployment with all the pods, and kills a tenth of the nodes. */
 export const thousand: Measure = {
   name: 'thousand',
   summary: '1,000 hollow nodes: ready, memory, 10,000 pods, a tenth killed (--pods sets the size)',
@@ -28,7 +28,7 @@ export const thousand: Measure = {
 
     const createdMs = performance.now();
     await createDeployment(client, 'any', podCount);
-    const runningMs = await pods.untilCount('all pods run', isServing, podCount, WAIT_MS);
+    const runningMs = await pods.untilCount('all pods are running', isServing, podCount, WAIT_MS);
     const full = await usage(lab);
     const perSecond = podCount / ((runningMs - createdMs) / 1000);
     context.tell(`${podCount} pods running, ${perSecond.toFixed(0)} per second`);
@@ -38,7 +38,12 @@ export const thousand: Measure = {
       isServing(pod) && Number(pod.spec.nodeName?.slice('node-'.length)) > killed;
     const killedMs = performance.now();
     await lab.ok(['kill', `node-1..${killed}`]);
-    const healedMs = await pods.untilCount('all pods run on living nodes', survives, podCount, WAIT_MS);
+    const healedMs = await pods.untilCount(
+      'all pods are running on the surviving nodes',
+      survives,
+      podCount,
+      WAIT_MS,
+    );
 
     const cpuMs = (1000 * (full.cpu - empty.cpu)) / podCount;
     return [
@@ -47,7 +52,7 @@ export const thousand: Measure = {
         unit: 's',
         value: readySeconds,
         atMost: READY_S,
-        note: `${empty.cpu.toFixed(1)} s of the members' CPU`,
+        note: `${empty.cpu.toFixed(1)} s of component CPU`,
       },
       { what: 'all processes without pods, PSS', unit: 'MB', value: empty.megabytes, atMost: MEMORY_MB },
       {
@@ -68,7 +73,7 @@ export const thousand: Measure = {
   },
 };
 
-/** The memory and the CPU time so far of the supervisor and all members. */
+/** The total memory and CPU time of the supervisor and all components. */
 async function usage(lab: TestLab): Promise<{ readonly megabytes: number; readonly cpu: number }> {
   const reply = await askSupervisor(new LabFolder(lab.name, lab.home).socket, { op: 'status' });
   if (reply?.ok !== true) throw new Error("the lab's supervisor is not responding");

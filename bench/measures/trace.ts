@@ -11,22 +11,22 @@ const ROUNDS = 15;
 const ROUND_MS = 120_000;
 const DEPLOYMENT = { namespace: 'default', name: 'bench' };
 
-/** What the ring costs an API server, where nearly every request is a write that names its causes. */
+/** Measures the API server's tracing overhead, with a workload in which nearly every request is a write that names its causes. */
 export const trace: Measure = {
   name: 'trace',
-  summary: `API server's CPU while ${PODS} pods come and go, with traces ÷ without`,
+  summary: `API server CPU with tracing ÷ without, while ${PODS} pods are created and deleted`,
   async run(context) {
     const traced = await startRounds(context, true);
     const plain = await startRounds(context, false);
     const samples: number[] = [];
     for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
-      // Both labs work at the same time, so that changes of the machine's speed meet them alike.
+      // Both labs run at the same time, so that variations in the machine's speed affect them equally.
       const [tracedNs, plainNs] = await Promise.all([traced(), plain()]);
       if (round >= 0) samples.push(tracedNs / plainNs);
     }
     return [
       {
-        what: "API server's CPU for a write, with traces ÷ without",
+        what: 'API server CPU per write, with tracing ÷ without',
         unit: '×',
         value: median(samples),
         atMost: 1.05,
@@ -36,7 +36,7 @@ export const trace: Measure = {
   },
 };
 
-/** Returns a function that scales a Deployment up and down, and resolves with the server's CPU for each revision meanwhile. */
+/** Returns a function that scales a Deployment up and down, and resolves with the server's CPU time per revision. */
 async function startRounds(context: BenchContext, isTraced: boolean): Promise<() => Promise<number>> {
   const { lab, client } = await startLab(context, 'hollow', [
     ...SMALL_LAB,
@@ -55,7 +55,7 @@ async function startRounds(context: BenchContext, isTraced: boolean): Promise<()
     await scale(PODS);
     await eventually('the pods are ready', isReady, ROUND_MS, 100);
     await scale(0);
-    await eventually('the pods are gone', async () => (await list()).items.length === 0, ROUND_MS, 100);
+    await eventually('the pods are deleted', async () => (await list()).items.length === 0, ROUND_MS, 100);
     return ((await cpuNanoseconds(pid)) - beforeNs) / ((await revision()) - first);
   };
 }

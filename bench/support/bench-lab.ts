@@ -11,19 +11,19 @@ import type { DriverName } from './drivers.ts';
 const UP_MS = 200_000;
 const NODE_BACK_MS = 60_000;
 
-/** For measures of one node: the other members would only take its CPU. */
+/** A minimal lab for single-node benchmarks, where more components would only compete for CPU. */
 export const SMALL_LAB = ['--nodes', '1', '--etcd', '1', '--apiservers', '1'] as const;
 
-/** A lab for one measure, with a client of its API in this process. */
+/** A lab for one benchmark, with an API client. */
 export interface BenchLab {
   readonly lab: TestLab;
   readonly driver: DriverName;
   readonly client: KubeClient;
-  /** Time from the command to its end. */
+  /** The duration of `kubelab up`. */
   readonly readySeconds: number;
 }
 
-/** Runs `kubelab up`. The lab is removed when the measure ends. */
+/** Runs `kubelab up`. The lab is removed when the benchmark ends. */
 export async function startLab(
   context: BenchContext,
   driver: DriverName,
@@ -44,7 +44,7 @@ export async function startLab(
 
 export const SELECTOR = 'app=bench';
 
-/** Loads the image that the pods run, a real one if containers are real. Resolves with its name once every node has it. */
+/** Loads the pods' image, which is a real image if the driver runs containers. Resolves with its name once every node has it. */
 export async function loadImage({ lab, driver }: BenchLab): Promise<string> {
   const busybox = findBusybox();
   if (driver === 'hollow' || busybox === undefined) return TEST_IMAGE;

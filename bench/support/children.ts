@@ -2,12 +2,12 @@ import { type ChildProcess, spawn, type SpawnOptions } from 'node:child_process'
 
 const running = new Set<ChildProcess>();
 
-// No process that the benchmark has started outlives it, whatever the reason for its end.
+// Kill all child processes when the benchmark exits, for whatever reason.
 process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL');
 });
 
-/** Like `spawn`, but the process is ended together with this one. */
+/** Like `spawn`, but the child is killed when this process exits. */
 export function spawnChild(command: string, words: readonly string[], options: SpawnOptions): ChildProcess {
   const child = spawn(command, words, options);
   running.add(child);

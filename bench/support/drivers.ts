@@ -13,7 +13,7 @@ export async function driversHere(): Promise<Map<DriverName, string | undefined>
   ]);
 }
 
-/** The driver for measures that only need a lab: one with real containers if possible. */
+/** The driver for benchmarks that work in any lab. Prefers one with real containers. */
 export function bestDriver(drivers: ReadonlyMap<DriverName, string | undefined>): DriverName {
   return realDriver(drivers) ?? 'hollow';
 }

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /**
- * The measure `growth` loads this file into each process of a lab. On SIGWINCH, which processes without it ignore, the process collects its
- * garbage and writes down how many bytes it still holds. Its size in the kernel's eyes would also count garbage and free room.
+ * The `growth` benchmark loads this file into each process of a lab. On SIGWINCH, which other processes ignore, it runs the garbage
+ * collector and writes the number of bytes in use to a file. The resident size would also count garbage and free heap space.
  */
 async function report(folder: string): Promise<void> {
-  // Buffers are freed after the collection that finds them unused.
+  // Buffers are only freed after the collection that finds them unreachable.
   for (let round = 0; round < 3; round++) await nextTurn(gc?.());
   const { heapUsed, external } = process.memoryUsage();
   const path = join(folder, String(process.pid));

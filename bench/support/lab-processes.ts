@@ -9,7 +9,7 @@ export interface LabProcess {
   readonly isOurs: boolean;
 }
 
-/** The members, the processes that supervise them, and all descendants. */
+/** The components, the processes that supervise them, and all their descendants. */
 export async function labProcesses(lab: TestLab): Promise<LabProcess[]> {
   const pids = (await lab.status()).members.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
   const members = await descendants(pids);
@@ -23,9 +23,9 @@ export async function labProcesses(lab: TestLab): Promise<LabProcess[]> {
 }
 
 /**
- * `packages/kubelet/src/main.ts` is the kubelet, `packages/node/src/main.ts` the node's entry, `members/current/kubelet.js` the
- * kubelet's bundle. The programs that hold a node's namespaces (`unshare`, `sh`) have the entry's command line in theirs. All other
- * processes belong to the engine.
+ * Names a process after its entry file: `packages/kubelet/src/main.ts` and the bundle `members/current/kubelet.js` are the kubelet, and
+ * `packages/node/src/main.ts` is the node's init process. The command lines of the processes that hold a node's namespaces (`unshare`,
+ * `sh`) contain that of the init process. All other processes belong to the engine.
  */
 function nameOf({ words }: ProcessEntry): Pick<LabProcess, 'component' | 'isOurs'> {
   const program = basename(words[0] ?? '');

@@ -8,7 +8,7 @@ interface SandboxConfig {
   readonly linux: { readonly cgroupParent: string };
 }
 
-/** A node's containerd, which is asked by CRI for copies of a pod that the kubelet has started. */
+/** Creates copies of a running pod by calling the node's containerd directly through CRI. */
 export class PodCopier {
   readonly #cri: CriClient;
   readonly #sandbox: SandboxConfig;
@@ -37,7 +37,7 @@ export class PodCopier {
     return new PodCopier(cri, await configOf('PodSandboxStatus'), await configOf('ContainerStatus'));
   }
 
-  /** Makes the three calls that a pod needs at least. The copy has no labels, by which the kubelet would take it for its own. */
+  /** Makes the three calls that every pod needs. The copy has no labels, so that the kubelet ignores it. */
   async start(name: string): Promise<void> {
     const { linux } = this.#sandbox;
     const sandboxConfig = {
@@ -69,7 +69,7 @@ export class PodCopier {
   }
 }
 
-/** containerd shows a configuration with the field names of the .proto file, and the client takes them in camel case. */
+/** containerd reports a configuration with the field names of the .proto file, but the client expects camel case. */
 function withCamelCase(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   const camel = (name: string) => name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());

@@ -14,7 +14,7 @@ export async function nodeEngine(lab: TestLab, node: string): Promise<Docker> {
   throw new Error(`${node} has no engine`);
 }
 
-/** The options to create the same containers as a pod has: pause and app. */
+/** The options for creating copies of a pod's two containers, pause and app. */
 export interface PodRecipe {
   readonly sandboxId: string;
   readonly sandbox: Docker.ContainerCreateOptions;
@@ -33,7 +33,7 @@ export async function recipeOf(engine: Docker, podName: string): Promise<PodReci
   return { sandboxId: sandbox.Id, sandbox: optionsOf(sandbox), app: optionsOf(app) };
 }
 
-/** Leaves out the labels, by which the kubelet would recognize the containers as its own, and names that belong to the sandbox. */
+/** Omits the sandbox's names, and the labels that would make the kubelet treat the containers as its own. */
 function optionsOf({ Config, HostConfig }: Docker.ContainerInspectInfo): Docker.ContainerCreateOptions {
   const { Hostname: _hostname, Domainname: _domain, Labels: _labels, ExposedPorts: _ports, ...rest } = Config;
   return { ...rest, HostConfig };

@@ -1,4 +1,4 @@
-/** The pod that the benchmarks write, of the size of a small web server's. */
+/** The pod that the benchmarks create. It is about as large as that of a small web server. */
 export const TEMPLATE = {
   metadata: { labels: { app: 'bench' } },
   spec: {

@@ -6,7 +6,7 @@ import { SELECTOR } from './bench-lab.ts';
 
 export type WatchedPod = DeepReadonly<Pod>;
 
-/** The benchmark's pods, followed by a watch. Nothing is polled, so times are those of the events. */
+/** Tracks the benchmark's pods with a watch instead of polling, so that times are exact. */
 export class PodWatch {
   readonly #informer: Informer<Pod>;
   readonly #listeners = new Set<() => void>();
@@ -34,7 +34,7 @@ export class PodWatch {
     return this.#informer.list();
   }
 
-  /** Like `until`, for the moment at which `count` pods match. It looks at each event once, as thousands of pods need. */
+  /** Like `until`, but waits until `count` pods match. It checks each event only once, so it scales to thousands of pods. */
   async untilCount(
     what: string,
     matches: (pod: WatchedPod) => boolean,
