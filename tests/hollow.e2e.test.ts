@@ -351,7 +351,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
         () => said('a member has lost its data: it gets a new id'),
         20_000,
       );
-      await eventually('it is promoted', () => said('promoting a learner that keeps up'), 20_000);
+      await eventually('it is promoted', () => said('promoting a learner that has caught up'), 20_000);
       await eventually('it has a role', async () => {
         const { role } = (await member('etcd-2')) ?? {};
         return role === 'follower' || role === 'leader';

@@ -25,7 +25,7 @@ const CONFIGURATIONS: readonly Partial<NodeSettings>[] = [
   { nodeCount: 5, snapshotCount: 20, walSegmentBytes: 8192 },
 ];
 
-/** Sends a stream of requests one after the other to changing members. Returns all answers, and a hash of the final content. */
+/** Sends a stream of requests sequentially, to varying members. Returns all responses, and a hash of the final content. */
 async function answersOf(seed: number, settings: Partial<NodeSettings>): Promise<string[]> {
   const answers: string[] = [];
   await Lab.run(async (lab) => {
@@ -35,8 +35,8 @@ async function answersOf(seed: number, settings: Partial<NodeSettings>): Promise
     for (let i = 0; i < REQUESTS; i++) {
       const request = random.float() < 0.6 ? requests.rich() : requests.next();
       const node = must(lab.nodes[i % lab.nodes.length]);
-      // Some answers depend on what the member has applied, as in etcd, so all members have to catch up first.
-      await lab.until('all are as far', () => new Set(lab.nodes.map(appliedOf)).size === 1);
+      // Some responses depend on what the member has applied, as in etcd, so all members have to catch up first.
+      await lab.until('all members have caught up', () => new Set(lab.nodes.map(appliedOf)).size === 1);
       const answer = await lab.ask(node, (running) => ask(running, request)).catch(refusalOf);
       if (typeof answer !== 'string') {
         shared.revision = Math.max(shared.revision, answer.revision);
@@ -66,8 +66,8 @@ function refusalOf(error: unknown): string {
   throw error;
 }
 
-describe('whatever the configuration', () => {
-  test(`${STREAMS} streams of requests get the same answers in ${CONFIGURATIONS.length} configurations`, async () => {
+describe('independence from the configuration', () => {
+  test(`${STREAMS} streams of requests get the same responses in ${CONFIGURATIONS.length} configurations`, async () => {
     for (let seed = 1; seed <= STREAMS; seed++) {
       let expected: string[] | undefined;
       for (const settings of CONFIGURATIONS) {
@@ -79,7 +79,7 @@ describe('whatever the configuration', () => {
     }
   });
 
-  test(`SIM-1 ${STREAMS} seeds run twice have the same trace, byte by byte`, async () => {
+  test(`SIM-1 each of ${STREAMS} seeds produces an identical trace when run twice`, async () => {
     for (let seed = 1; seed <= STREAMS; seed++) {
       const run = () => simulate({ seed, eventCount: 3000 });
       assert.deepEqual(await run(), await run(), `seed ${seed}`);

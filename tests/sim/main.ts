@@ -4,7 +4,7 @@ import { TRACE_HEADER } from './trace.ts';
 
 /**
  * `--seed N` replays one seed and prints what happened. `--seeds 1-200` searches for one that fails, and prints a line for each. Exit
- * codes: 0 all seeds passed, 1 a promise was broken, 2 usage.
+ * codes: 0 all seeds passed, 1 a check failed, 2 usage.
  */
 export async function main(argv: readonly string[]): Promise<void> {
   const flags = parseFlags(FLAGS, { argv, env: {}, envPrefix: 'SIM' });

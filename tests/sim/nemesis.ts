@@ -15,7 +15,7 @@ export interface NemesisWorld {
   readonly operator: Operator;
   readonly onFault: (node: SimNode | undefined, note: string) => void;
   readonly onCrashed: (node: SimNode) => void;
-  /** Called when clients cannot reach the member any more, for a while. */
+  /** Called when clients temporarily lose access to the member. */
   readonly onHidden: (node: SimNode) => void;
 }
 
@@ -25,7 +25,7 @@ const SPLIT_FACTOR = 30;
 /** A machine with a full disk crashes after this time. It is short, because crashes in the middle of an election find the most bugs. */
 const FULL_DISK_MS = 20;
 
-/** Injects faults, with the frequency and of the kinds that the settings give, until it is stopped. */
+/** Injects faults until it is stopped. The settings determine their kinds and frequency. */
 export class Nemesis {
   readonly #world: NemesisWorld;
   #isOver = false;
@@ -72,7 +72,7 @@ export class Nemesis {
       onFault(node, `bit flipped in ${path}`);
     }
     onCrashed(node);
-    // A member that is refused would be refused again at once, so it waits.
+    // A member that was rejected would immediately be rejected again, so it waits.
     if (this.#isOver) return operator.startAfter(node, node.hasData ? 0 : 300);
     operator.startAfter(node, 10 + random.int(random.float() < 0.2 ? 1500 : 300));
   }
@@ -129,7 +129,7 @@ export class Nemesis {
       case 'full-disk':
         behaviour.isFull = true;
         timeline.at(FULL_DISK_MS, node.run, { event: 'crash' }, () =>
-          this.crash(node, 'ends with a full disk'),
+          this.crash(node, 'exits with a full disk'),
         );
         return onFault(node, 'the disk is full');
       case 'stop':
@@ -157,7 +157,7 @@ export class Nemesis {
     }
   }
 
-  /** Ends a process regularly. */
+  /** Stops a process gracefully. */
   #stop(node: SimNode): void {
     const { timeline, onFault, onCrashed, operator } = this.#world;
     if (node.running === undefined) return;
@@ -180,7 +180,7 @@ export class Nemesis {
     const members = operator.members();
     const target = members[random.int(members.length)];
     if (leader === undefined || target === undefined) return;
-    onFault(leader, `is to pass leadership on to ${target.name}`);
+    onFault(leader, `transfers leadership to ${target.name}`);
     timeline.at(0, leader.run, { event: 'move-leader' }, () => {
       const targetID = Number.parseInt(target.raftId, 16);
       // The transfer may fail, for example because the other member is down.
@@ -192,12 +192,12 @@ export class Nemesis {
     const { network, timeline, random, onFault, onHidden } = this.#world;
     const { hidden } = network.behaviour;
     hidden.add(node.name);
-    onFault(node, 'is reached by no client');
+    onFault(node, 'is unreachable for clients');
     onHidden(node);
     timeline.at(random.int(1500), undefined, { event: 'partition-ends' }, () => hidden.delete(node.name));
   }
 
-  /** Replaces a disk by an empty one; first that of a machine that must not return with its old data. */
+  /** Replaces a disk with an empty one, preferring a machine that must not restart with its old data. */
   #wipe(chosen: SimNode): void {
     const { nodes, onFault, operator, random } = this.#world;
     const retired = nodes.find((node) => node.isRetired && !node.isOut);

@@ -14,20 +14,20 @@ export interface OperatorWorld {
   readonly onAct: (node: SimNode | undefined, note: string) => void;
 }
 
-/** After this time, a change without an answer cannot begin any more. */
+/** After this time, an unanswered change can no longer take effect. */
 const UNKNOWN_FOR_MS = 8000;
 const RETRY_MS = 200;
 const VOTERS_MIN = 2;
 
 /**
- * Simulates a careful operator who adds, promotes, removes and replaces members: one change at a time, and none after which the members
- * that have their data would not be a quorum.
+ * Simulates a careful operator who adds, promotes, removes and replaces members: one change at a time, and only if the members that have
+ * their data still form a quorum afterwards.
  */
 export class Operator {
   readonly #world: OperatorWorld;
   /** Until then, an earlier change may still be in progress. */
   #busyUntilMs = 0;
-  /** True once the first flags no longer have the present addresses of all members. */
+  /** True once the original flags no longer have the current addresses of all members. */
   #hasMoved = false;
   #moveCount = 0;
   #known: readonly MemberRecord[] = [];
@@ -77,10 +77,10 @@ export class Operator {
     return 2 * whole.length > voters.length;
   }
 
-  /** Gives a machine an empty disk and restarts it, with the flags that it always had or as one that joins. */
+  /** Gives a machine an empty disk and restarts it, either with its original flags or with flags to join. */
   wipe(machine: SimNode): void {
     machine.wipe();
-    // A cluster's only first member could not find out that others have joined since.
+    // The sole founder of a cluster could not find out that other members have joined since.
     if (this.#world.isAlone || this.#hasMoved || this.#world.random.float() < 0.5)
       this.#joinRequests(machine);
     this.#rejoin(machine);
@@ -100,7 +100,7 @@ export class Operator {
     this.#join(machine);
   }
 
-  /** Replaces a machine that is lost for good by another one. */
+  /** Replaces a permanently lost machine with another one. */
   replace(crash: (node: SimNode) => void): void {
     const { random, nodes, onAct } = this.#world;
     const machine = nodes.find((node) => node.isOut && !node.isUp);
@@ -134,7 +134,7 @@ export class Operator {
 
   /**
    * Moves a machine to another address. It is reachable at both until the cluster has accepted the change and the machine restarts, or
-   * until the change was refused. If the outcome stays unknown, both remain.
+   * until the change was rejected. If the outcome stays unknown, both remain.
    */
   move(restart: (node: SimNode) => void): void {
     const { random, onAct } = this.#world;
@@ -170,7 +170,7 @@ export class Operator {
     this.#change(({ cluster }) => cluster.promote({ ID: Number.parseInt(chosen.raftId, 16) }));
   }
 
-  /** Repairs the cluster after faults: damaged machines start anew, learners become voters. */
+  /** Repairs the cluster after faults: damaged machines are wiped and restarted, and learners are promoted. */
   tend(): void {
     this.#busyUntilMs = 0;
     const retired = this.#world.nodes.find((node) => node.isRetired && !node.isOut);
@@ -196,7 +196,7 @@ export class Operator {
     return { voters, whole };
   }
 
-  /** Sends a change to any member. Without an answer the outcome stays unknown for a while, and `onAnswer` is not called. */
+  /** Sends a change to any member. Without a response the outcome stays unknown for a while, and `onAnswer` is not called. */
   #change(
     ask: (running: NonNullable<SimNode['running']>) => Promise<unknown>,
     onAnswer: (isDone: boolean) => void = () => undefined,
@@ -252,7 +252,7 @@ export class Operator {
     machine.start();
   }
 
-  /** Sets flags that name the present members and the machine itself. */
+  /** Sets flags that name the current members and the machine itself. */
   #joinRequests(machine: SimNode): void {
     const cluster = this.members().flatMap((member) => {
       const { name = member.raftId } = this.#machineOf(member) ?? {};

@@ -12,14 +12,14 @@ describe('planted bugs are found', () => {
   const nursery = new SourceCopy();
   after(() => nursery[Symbol.dispose]());
 
-  test('the copy without a bug keeps every promise', () => {
+  test('a copy without bugs passes all checks', () => {
     assert.equal(nursery.find(undefined, 3, TIMEOUT_MS), undefined);
   });
 
   for (const bug of BUGS) {
     test(bug.name, (t) => {
       const finding = nursery.find(bug, SEEDS_MAX, TIMEOUT_MS);
-      assert.ok(finding !== undefined, `no seed up to ${SEEDS_MAX} notices`);
+      assert.ok(finding !== undefined, `no seed up to ${SEEDS_MAX} detects the bug`);
       t.diagnostic(`seed ${finding.seed}: ${finding.by}${finding.text.slice(0, 100)}`);
     });
   }

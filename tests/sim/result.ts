@@ -17,7 +17,7 @@ export interface SimulationResult {
   readonly watchEventCount: number;
   readonly leaderCount: number;
   readonly keysSearched: number;
-  /** True if, after a crash, only a machine that the operator had given up knew the members. */
+  /** True if, after a crash, only a machine that the operator had retired knew the members. */
   readonly isLost: boolean;
 }
 

@@ -24,19 +24,19 @@ export const FAULTS = [
 ] as const;
 export type Fault = (typeof FAULTS)[number];
 
-/** In a plain world there are no membership changes and only simple requests, so that the remaining faults happen more often. */
+/** A plain run has no membership changes and only simple requests, so that the remaining faults happen more often. */
 const PLAIN_FAULTS: ReadonlySet<Fault> = new Set(FAULTS.slice(0, FAULTS.indexOf('stop')));
 
 export interface Settings extends NodeSettings {
   readonly clientCount: number;
-  /** Share of requests that may have any shape. */
+  /** Share of requests that are complex (`RichRequest`). */
   readonly richShare: number;
   readonly watchCount: number;
   readonly lossRate: number;
   readonly duplicationRate: number;
   readonly delayRate: number;
   readonly stallRate: number;
-  /** Rate at which clients' requests, and the answers to them, are lost. */
+  /** Rate at which clients' requests, and the responses to them, are lost. */
   readonly clientLossRate: number;
   /** The kinds of faults that may occur in this run. */
   readonly faults: readonly Fault[];

@@ -10,8 +10,8 @@ const SEEDS = Number(process.env['SIM_SEEDS'] ?? 10);
 const FIRST_SEED = Number(process.env['SIM_FIRST_SEED'] ?? 1);
 const EVENTS = Number(process.env['SIM_EVENTS'] ?? 6000);
 
-describe('the store under simulated misfortune', () => {
-  test('SIM-1 the same seed gives the same trace, byte by byte', async () => {
+describe('the store under simulated faults', () => {
+  test('SIM-1 the same seed produces an identical trace', async () => {
     for (const seed of [3, 14, 15]) {
       const [first, second] = [
         await simulate({ seed, eventCount: 1500 }),
@@ -53,11 +53,11 @@ describe('the store under simulated misfortune', () => {
     // With fewer requests the run would test nothing.
     assert.ok(answered > 50 * count, `${answered} requests were answered`);
     assert.ok(events > 30 * count, `${events} watch events`);
-    assert.ok(lost <= 1 + 0.02 * count, `${lost} clusters were given up`);
+    assert.ok(lost <= 1 + 0.02 * count, `${lost} clusters could not be recovered`);
     assert.ok(leaders > count, `${leaders} terms had a leader`);
   }
 
-  test('SIM-4 the real clock, timers and chance are refused inside, and back afterwards', () => {
+  test('SIM-4 the real clock, timers and randomness throw inside the simulation, and are restored afterwards', () => {
     const real = { setTimeout, setImmediate, now: Date.now, random: Math.random };
     {
       using _guard = guardGlobals(new Timeline(), () => undefined);

@@ -27,7 +27,7 @@ const RESTART_MS = 500;
 const EVENTS_AFTER_MAX = 60_000;
 const HASH_EVENTS_MAX = 10_000;
 const TEND_MS = 300;
-/** The longest time that a joining member may wait for an answer. */
+/** The longest time that a joining member may wait for a response. */
 const JOIN_MS = 12_000;
 /** Number of machines that are not members at first. */
 const SPARE_COUNT = 2;
@@ -268,7 +268,7 @@ class Simulation {
     require(isSame && hashes.length === members.length, 'same-state', () => hashes.join(', '));
   }
 
-  /** Checks all answers that clients got against each other. Returns the number of keys that the second check could search. */
+  /** Checks all responses that clients got against each other. Returns the number of keys that the second check could search. */
   #accounts(): number {
     for (const operation of this.#operations)
       if (operation.outcome === 'pending') operation.outcome = 'unknown';
@@ -304,7 +304,7 @@ class Simulation {
       },
       onFatal: (node, msg, error) => {
         if (error instanceof Violation) return this.#fail(error);
-        if (msg.includes('an earlier life')) return this.#retire(node, error);
+        if (msg.includes('an earlier incarnation')) return this.#retire(node, error);
         if (!isDiskError(error))
           return this.#fail(new Violation('fatal', `${node.name}: ${msg}: ${textOf(error)}`));
         this.#nemesis.crash(node, `gave up, ${msg}: ${textOf(error)}`);
@@ -319,7 +319,7 @@ class Simulation {
     };
   }
 
-  /** The machine only returns with an empty disk. */
+  /** The machine may only restart with an empty disk. */
   #retire(node: SimNode, error: unknown): void {
     node.isRetired = true;
     node.isDamaged = true;
@@ -344,7 +344,7 @@ class Simulation {
     };
   }
 
-  /** Lets watches change members and ask for progress at random times. */
+  /** Makes watches switch members and request progress at random times. */
   #changeWatches(): void {
     this.timeline.at(200 * this.#random.float(), undefined, { event: 'watch-whim' }, () => {
       if (this.#isHealing) return;

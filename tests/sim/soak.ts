@@ -4,7 +4,7 @@ import { Trial } from './real/trial.ts';
 
 /**
  * Runs real processes under load for hours, in chapters of kills, sometimes with pauses and network failures. Each chapter is checked at
- * its end. Exit codes: 0 all chapters passed, 1 a promise was broken, 2 usage.
+ * its end. Exit codes: 0 all chapters passed, 1 a check failed, 2 usage.
  */
 export async function main(argv: readonly string[]): Promise<void> {
   const flags = parseFlags(FLAGS, { argv, env: {}, envPrefix: 'SOAK' });

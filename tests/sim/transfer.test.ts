@@ -3,8 +3,8 @@ import { describe, test } from 'node:test';
 import { must } from '@kubelab/component-base';
 import { Lab } from './testing/lab.ts';
 
-describe('leadership that is passed on', () => {
-  test('to a member that cannot be reached costs a write two election timeouts, not all its time', () =>
+describe('a leadership transfer', () => {
+  test('to an unreachable member delays a write by only two election timeouts', () =>
     Lab.run(
       async (lab) => {
         const { leader } = lab;
@@ -23,7 +23,7 @@ describe('leadership that is passed on', () => {
       { electionMs: 500 },
     ));
 
-  test('to a member that one other has never heard of brings that one up to date too', () =>
+  test('to a member that a follower has never heard of also brings that follower up to date', () =>
     Lab.run(async (lab) => {
       // A member that the joining member does not ask.
       const behind = must(lab.followers.at(-1));
@@ -37,7 +37,7 @@ describe('leadership that is passed on', () => {
       assert.equal(lab.leader.name, 'n4');
     }));
 
-  test('keeps a change of members waiting, which ends in good order with the member', () =>
+  test('delays a membership change, which fails cleanly when the member stops', () =>
     Lab.run(async (lab) => {
       const { leader } = lab;
       const transferee = must(lab.followers[0]);
@@ -53,7 +53,7 @@ describe('leadership that is passed on', () => {
       assert.equal(added.state, 'failed');
     }));
 
-  test('to one that is up moves at once, and nothing is lost', () =>
+  test('to a running member completes immediately and loses nothing', () =>
     Lab.run(async (lab) => {
       const { leader } = lab;
       const [transferee] = lab.followers;

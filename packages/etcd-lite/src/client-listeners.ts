@@ -37,7 +37,7 @@ export function clientListeners(
     await listen(new GrpcServer({ onHttp: requestListener(site.metrics, log) }), metricsUrls);
   }
 
-  /** Lets the present calls finish for `graceMs`, then ends them. */
+  /** Gives active calls `graceMs` to finish, then cancels them. */
   async function close(graceMs: number): Promise<void> {
     await Promise.all(servers.map((server) => server.stop(graceMs)));
   }

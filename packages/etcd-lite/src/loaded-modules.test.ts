@@ -11,7 +11,7 @@ const TELLS_WHAT_IT_LOADS = `
 /** Each of these takes megabytes in every member, and most members never need them. `GrpcServer` says why `node:http` is among them. */
 const LATER = /^node:https?$|node_modules\/(@grpc|jose|bcryptjs|prom-client|yaml)\//;
 
-test('a member starts without the libraries that only some come to need', async () => {
+test('a member starts without loading optional libraries', async () => {
   const { stdout } = await promisify(execFile)(
     process.execPath,
     ['--input-type=module', '-e', TELLS_WHAT_IT_LOADS],

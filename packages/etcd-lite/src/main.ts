@@ -4,11 +4,11 @@ import { runTool } from './tools/index.ts';
 import { keepHeapSmall } from './tuning/small-heap.ts';
 
 export async function main(argv: readonly string[]): Promise<void> {
-  // The heap belongs to the process.
+  // The heap settings affect the whole process, so they are applied here.
   if (isTuned) keepHeapSmall();
-  // V8's threads belong to the process too.
+  // So do the settings of V8's threads.
   quietWorkers();
-  // A tool such as `restore` takes the process instead of a member.
+  // A tool such as `restore` runs instead of a member.
   if (await runTool(argv)) return;
   await runComponent(etcdLite, argv);
 }

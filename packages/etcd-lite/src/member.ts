@@ -38,13 +38,13 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     onStop(await takeDataFolder(dataDir));
     const clientSecurity = await listenerSecurity('client', flags, { dataDir, nowMs: clock.now(), log });
     const peerSecurity = await listenerSecurity('peer', flags, { dataDir, nowMs: clock.now(), log });
-    // 2. The listener for the other members, by which members that start for the first time find each other.
+    // 2. The peer listener, which members use to find each other at their first start.
     const peerListener = new PeerListener();
     const peerServer = new GrpcServer({
       onUpgrade: new PeerStreams(peerListener).onUpgrade,
     });
     addPeerService(peerServer, peerListener);
-    // This is for a start that fails. A running member closes the listener earlier, in step 5.
+    // This only matters if startup fails. A running member closes the listener earlier, in step 5.
     onStop(() => peerServer.stop(0));
     for (const url of flags['listen-peer-urls']) await peerServer.listen(hostPort(url), peerSecurity.at(url));
     // 3. The data on disk, and Raft on top of it.
@@ -67,7 +67,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
       peerTls: peerSecurity.outgoing,
       join: async () => {
         if (isNew) await checkBootstrap(flags, cluster);
-        // The join of a member that was removed never ends.
+        // For a removed member, `join` never resolves.
         return Promise.race([join(), once(signal, 'abort').then(() => Promise.reject(signal.reason))]);
       },
       onRemoved: leave,
@@ -92,7 +92,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     const isOneOfSeveral = (): boolean => member.clusterView.others().size > 0;
     member.leadership.findLeader(!isOneOfSeveral());
     const clients = clientListeners(member, rpcs, flags, clientSecurity);
-    // 5. The stop, in reverse order: hand over leadership, yield the cores to the other members, then close clients, peers and disk.
+    // 5. Shutdown, in reverse order: transfer leadership, yield the CPU to the other members, then close clients, peers and disk.
     onStop(() => peerServer.stop(STOP_GRACE_MS));
     onStop(() => clients.close(STOP_GRACE_MS));
     await clients.open();

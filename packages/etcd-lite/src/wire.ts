@@ -23,7 +23,7 @@ import type {
 import type { ConfState } from 'raft-consensus';
 import type { MemberRecord } from './core/members/replicated-members.ts';
 
-/** The messages of `proto/raft.proto`, as the codecs give them. */
+/** The messages of `proto/raft.proto`, as the codecs decode them. */
 export interface InternalRequest {
   readonly proposer: string;
   readonly id: number;

@@ -1,4 +1,4 @@
-/** A broken invariant is a bug in this package or in its driver, never bad input: the node must stop. */
+/** A violated invariant is a bug in this package or in its driver, never bad input. The node must stop. */
 export class RaftInvariantError extends Error {
   /** The id in the README's list, e.g. `RAFT-4`. */
   readonly invariant: string;

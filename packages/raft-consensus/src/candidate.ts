@@ -1,4 +1,4 @@
-/** Candidates and pre-candidates: count the answers, and yield to a leader of the same term (Raft §5.2). */
+/** Candidates and pre-candidates count votes, and step down for a leader of the same term (Raft §5.2). */
 import type { Core } from './core.ts';
 import { learnCommit, recordVote } from './election.ts';
 import { stepFollower } from './follower.ts';
@@ -27,7 +27,7 @@ function handleAnswer(core: Core, message: PreVoteResponseMessage | VoteResponse
   // first.
   if (core.log.hasUnappliedConf()) return core.becomeFollower(core.term, undefined);
   if (message.type === 'pre-vote-response') {
-    // An answer to a pre-vote counts neither for the vote nor for a later pre-vote.
+    // A pre-vote response counts neither in the real election nor in a later pre-vote.
     const isOurs = core.role === 'pre-candidate' && (!message.granted || message.term === core.term + 1);
     if (isOurs) recordVote(core, message.from, message.granted);
   } else if (core.role === 'candidate') {

@@ -24,13 +24,13 @@ const learn = (node: string): ConfChangeStep => ({ type: 'add-learner', node });
 const remove = (node: string): ConfChangeStep => ({ type: 'remove', node });
 
 const cases: [string, ConfState, ConfChangeStep[], ConfTransition, string][] = [
-  ['one voter more is one step', confOf(['1', '2']), [add('3')], 'auto', 'voters=1,2,3'],
-  ['a learner is no change of voters', confOf(['1']), [learn('2')], 'auto', 'voters=1 learners=2'],
+  ['adding one voter takes one step', confOf(['1', '2']), [add('3')], 'auto', 'voters=1,2,3'],
+  ['adding a learner does not change the voters', confOf(['1']), [learn('2')], 'auto', 'voters=1 learners=2'],
   ['a learner is promoted', confOf(['1'], ['2']), [add('2')], 'auto', 'voters=1,2'],
   ['a voter is removed', confOf(['1', '2', '3']), [remove('2')], 'auto', 'voters=1,3'],
-  ['removing a stranger changes nothing', confOf(['1']), [remove('9')], 'auto', 'voters=1'],
+  ['removing an unknown member changes nothing', confOf(['1']), [remove('9')], 'auto', 'voters=1'],
   [
-    'two voters change through a joint configuration',
+    'changing two voters uses a joint configuration',
     confOf(['1', '2', '3']),
     [add('4'), remove('1')],
     'auto',
@@ -43,7 +43,13 @@ const cases: [string, ConfState, ConfChangeStep[], ConfTransition, string][] = [
     'auto',
     'voters=1,2,4 outgoing=1,2,3 learners-next=3 auto-leave',
   ],
-  ['explicit: the application leaves', confOf(['1']), [add('2')], 'joint-explicit', 'voters=1,2 outgoing=1'],
+  [
+    'an explicit joint configuration is not left automatically',
+    confOf(['1']),
+    [add('2')],
+    'joint-explicit',
+    'voters=1,2 outgoing=1',
+  ],
 ];
 
 for (const [name, conf, steps, transition, want] of cases) {
@@ -52,12 +58,12 @@ for (const [name, conf, steps, transition, want] of cases) {
   });
 }
 
-test('RAFT-14 leaving a joint configuration makes learners of those who waited for it', () => {
+test('RAFT-14 leaving a joint configuration turns learnersNext into learners', () => {
   const joint = nextConf(confOf(['1', '2', '3']), confChange([learn('3'), add('4')]));
   assert.equal(describeConf(nextConf(joint, leaveJoint)), 'voters=1,2,4 learners=3');
 });
 
-test('a change that does not fit is refused and changes nothing', () => {
+test('an invalid change is rejected and has no effect', () => {
   const joint = nextConf(confOf(['1', '2', '3']), confChange([add('4'), add('5')]));
   assert.throws(() => nextConf(joint, confChange([add('6')])), ConfChangeError);
   assert.throws(() => nextConf(confOf(['1']), leaveJoint), ConfChangeError);
@@ -66,12 +72,12 @@ test('a change that does not fit is refused and changes nothing', () => {
   assert.throws(() => decodeConfChange(new TextEncoder().encode('{')), ConfChangeError);
 });
 
-test('a change survives its encoding', () => {
+test('a change survives encoding and decoding', () => {
   const change = confChange([add('4'), learn('2')], 'four at http://10.0.0.4:2380');
   assert.deepEqual(decodeConfChange(encodeConfChange(change)), change);
 });
 
-test('RAFT-14 any chain of changes keeps configurations sound, and neighbours never decide apart', () => {
+test('RAFT-14 after any sequence of changes, configurations are valid and the quorums of consecutive ones overlap', () => {
   const ids = ['1', '2', '3', '4', '5'];
   const step = fc.record({
     type: fc.constantFrom<ConfChangeStep['type']>('add-voter', 'add-learner', 'remove'),
@@ -94,7 +100,7 @@ test('RAFT-14 any chain of changes keeps configurations sound, and neighbours ne
           continue;
         }
         checkConf(next);
-        // Were both won, by `some` in the one and by all others in the other, two leaders could be elected in one term.
+        // If `some` won in one configuration and the remaining members in the other, two leaders could be elected in one term.
         const before = voteResult(conf, (id) => some.includes(id));
         const after = voteResult(next, (id) => !some.includes(id));
         assert.ok(!(before === 'won' && after === 'won'), `${describeConf(conf)} → ${describeConf(next)}`);

@@ -1,6 +1,6 @@
 /**
- * Membership arithmetic (Raft §6, thesis §4): which configuration follows from which. Pure; the core decides when. A change of at most one
- * voter is made in one step; anything more passes through a joint configuration.
+ * Pure functions that compute the next configuration (Raft §6, thesis §4). The core decides when to apply it. A change of at most one voter
+ * takes one step, and any larger change passes through a joint configuration.
  */
 import { assert } from './assert.ts';
 import type { ConfState, NodeId } from './types.ts';
@@ -12,16 +12,17 @@ export interface ConfChangeStep {
 }
 
 /**
- * `auto`: joint only where needed, and left by itself. `joint-implicit`: joint in any case, left by itself.
- * `joint-explicit`: joint in any case, and left when the application proposes `leaveJoint`.
+ * - `auto`: use a joint configuration only if needed, and leave it automatically
+ * - `joint-implicit`: always use one, and leave it automatically
+ * - `joint-explicit`: always use one, and leave it when the application proposes `leaveJoint`
  */
 export type ConfTransition = 'auto' | 'joint-implicit' | 'joint-explicit';
 
-/** The content of a `conf-change` entry. No steps = leave the joint configuration. */
+/** The content of a `conf-change` entry. A change without steps leaves the joint configuration. */
 export interface ConfChange {
   readonly transition: ConfTransition;
   readonly steps: readonly ConfChangeStep[];
-  /** The application's own words about the change (a member's name and addresses, say). */
+  /** Application data about the change, such as a member's name and addresses. */
   readonly context: string;
 }
 
@@ -31,12 +32,12 @@ export function confChange(steps: readonly ConfChangeStep[], context = ''): Conf
   return { transition: 'auto', steps, context };
 }
 
-/** JSON in UTF-8: configuration changes are rare, and readable in the log. */
+/** Encodes as UTF-8 JSON, because configuration changes are rare and this keeps them readable in the log. */
 export function encodeConfChange(change: ConfChange): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(change));
 }
 
-/** Throws `ConfChangeError` when `data` is no configuration change: it may have come from another member. */
+/** Throws `ConfChangeError` if `data`, which may come from another member, is not a configuration change. */
 export function decodeConfChange(data: Uint8Array): ConfChange {
   try {
     const change = JSON.parse(new TextDecoder().decode(data)) as ConfChange;
@@ -59,7 +60,7 @@ export function isLearner(conf: ConfState, node: NodeId): boolean {
   return conf.learners.includes(node);
 }
 
-/** Everyone the leader replicates to. */
+/** All members that the leader replicates to. */
 export function membersOf(conf: ConfState): NodeId[] {
   return [...new Set([...conf.voters, ...conf.votersOutgoing, ...conf.learners, ...conf.learnersNext])];
 }
@@ -69,7 +70,7 @@ export class ConfChangeError extends Error {
   override readonly name = 'ConfChangeError';
 }
 
-/** The configuration after `change`. Throws `ConfChangeError` when it does not fit: nothing is half done. */
+/** Returns the configuration after `change`. Throws `ConfChangeError` if the change is invalid. */
 export function nextConf(conf: ConfState, change: ConfChange): ConfState {
   checkConf(conf);
   const next = change.steps.length === 0 ? left(conf) : entered(conf, change);
@@ -99,8 +100,7 @@ function entered(conf: ConfState, change: ConfChange): ConfState {
       autoLeave: false,
     };
   }
-  // A node cannot be voter and learner at once: a demoted voter stays an outgoing voter until the joint
-  // configuration is left, and only then becomes a learner.
+  // A node cannot be both a voter and a learner, so a demoted voter stays an outgoing voter until the joint configuration is left.
   const outgoing = new Set(conf.voters);
   return {
     voters: [...voters],
@@ -130,10 +130,10 @@ function votersChanged(before: readonly NodeId[], after: ReadonlySet<NodeId>): n
 /** RAFT-14: voters and learners are disjoint, and only a joint configuration has outgoing parts. */
 export function checkConf(conf: ConfState): void {
   for (const learner of conf.learners) {
-    assert(!isVoter(conf, learner), 'RAFT-14', `${learner} is voter and learner`);
+    assert(!isVoter(conf, learner), 'RAFT-14', `${learner} is both a voter and a learner`);
   }
   for (const learner of conf.learnersNext) {
-    assert(conf.votersOutgoing.includes(learner), 'RAFT-14', `${learner} is no outgoing voter`);
+    assert(conf.votersOutgoing.includes(learner), 'RAFT-14', `${learner} is not an outgoing voter`);
   }
   assert(isJoint(conf) || conf.learnersNext.length === 0, 'RAFT-14', 'learnersNext without votersOutgoing');
   assert(isJoint(conf) || !conf.autoLeave, 'RAFT-14', 'autoLeave without votersOutgoing');

@@ -1,54 +1,47 @@
-/** The core's settings, each with its reason. Times are in ticks: the driver decides how long a tick is. */
+/** The core's settings. Times are in ticks, whose length the driver decides. */
 import type { NodeId } from './types.ts';
 
 export interface RaftConfig {
   readonly id: NodeId;
   /**
-   * Ticks without a message from the leader before a follower campaigns. The real number is drawn anew from [n, 2n)
-   * each time, so that votes rarely split. It is also the leader's lease: a follower that had a message from its
-   * leader within this time refuses to vote.
+   * Ticks without a message from the leader before a follower campaigns. The actual timeout is randomized in [n, 2n), so that split votes
+   * are rare. This is also the leader's lease: a follower that has heard from its leader within this time refuses to vote.
    */
   readonly electionTicks: number;
-  /** Ticks between heartbeats; well below electionTicks, or one lost heartbeat is an election. */
+  /** Ticks between heartbeats. Must be well below electionTicks, or a single lost heartbeat triggers an election. */
   readonly heartbeatTicks: number;
   /**
-   * Ask whether an election could be won before raising the term, so that a member that was cut off does not depose a
-   * working leader when it returns. Default true.
+   * Check whether an election could be won before increasing the term, so that a member that returns from a partition does not depose a
+   * working leader. Default true.
    */
   readonly preVote: boolean;
   /**
-   * A leader that had no message from a majority for electionTicks steps down, and voters refuse within the lease.
-   * Default true.
+   * A leader steps down if it has not heard from a majority for electionTicks, and voters ignore candidates within the lease. Default true.
    */
   readonly checkQuorum: boolean;
   /**
-   * `safe`: a read waits for one heartbeat round. `lease`: it trusts the lease, which is only right while no member's clock runs much
-   * faster than another's; needs checkQuorum. Default safe.
+   * `safe` (the default): a read waits for one round of heartbeats. `lease`: a read trusts the leader's lease, which is only correct if no
+   * member's clock runs much faster than another's. `lease` requires checkQuorum.
    */
   readonly readOnly: 'safe' | 'lease';
-  /** Followers pass proposals on to the leader. Off: `propose` answers `not-leader`. Default true. */
+  /** Whether followers forward proposals to the leader. If false, `propose` returns `not-leader`. Default true. */
   readonly forwardProposals: boolean;
-  /** Bytes of entries in one append message (at least one entry travels whatever its size). Default 1 MiB. */
+  /** Maximum bytes of entries in one append message. At least one entry is sent, whatever its size. Default 1 MiB. */
   readonly messageBytesMax: number;
   /**
    * Bytes of entries handed to the state machine by one Ready, so that applying does not starve heartbeats.
    * Default 4 MiB.
    */
   readonly committedBytesMax: number;
-  /**
-   * Append messages on their way to one follower; fills the pipe without flooding a slow one. Default 256.
-   */
+  /** Maximum number of in-flight append messages per follower, which allows pipelining without flooding a slow one. Default 256. */
   readonly inflightMessagesMax: number;
-  /**
-   * Bytes of entries on their way to one follower; bounds the memory a dead follower can hold. Default 64
-   * MiB.
-   */
+  /** Maximum bytes of in-flight entries per follower, which limits the memory that a dead follower can tie up. Default 64 MiB. */
   readonly inflightBytesMax: number;
-  /** Bytes of the leader's uncommitted tail; bounds memory while there is no quorum. Default 256 MiB. */
+  /** Maximum bytes of uncommitted entries at the leader, which limits memory while there is no quorum. Default 256 MiB. */
   readonly uncommittedBytesMax: number;
-  /** Bytes of one proposal. Default 4 MiB. */
+  /** Maximum bytes of one proposal. Default 4 MiB. */
   readonly entryBytesMax: number;
-  /** Reads waiting for an index on this node. Default 65 536. */
+  /** Maximum number of reads that wait for a read index on this node. Default 65,536. */
   readonly readsPendingMax: number;
 }
 
@@ -73,7 +66,7 @@ export const defaultConfig: Omit<RaftConfig, 'id'> = {
 /** The id is the only setting without a default. */
 export type RaftOptions = Pick<RaftConfig, 'id'> & Partial<Omit<RaftConfig, 'id'>>;
 
-/** Fills in the defaults. Throws `RangeError` naming the setting that cannot work. */
+/** Fills in the defaults. Throws a `RangeError` that names any invalid setting. */
 export function raftConfig(options: RaftOptions): RaftConfig {
   const config: RaftConfig = { ...defaultConfig, ...options };
   if (config.id === '') throw new RangeError('id must not be empty');

@@ -1,7 +1,6 @@
 /**
- * The state of one member and its changes of role. The handlers (`follower.ts`, `candidate.ts`, `leader.ts`,
- * `election.ts`) act on it; `raft.ts` is the interface for callers. Nothing here does I/O or reads a clock, and the
- * only source of chance is `random`.
+ * The state of one member and its role transitions. The handlers (`follower.ts`, `candidate.ts`, `leader.ts`, `election.ts`) act on it;
+ * `raft.ts` is the interface for callers. Nothing here does I/O or reads a clock, and the only source of randomness is `random`.
  */
 import { assert } from './assert.ts';
 import { isVoter } from './conf-change.ts';
@@ -12,17 +11,17 @@ import type { Progress } from './progress.ts';
 import type { ReadRounds } from './read-index.ts';
 import type { ConfState, InitialState, NodeId, Random, ReadState, Role } from './types.ts';
 
-/** The state that only a leader has. It is created anew for each term in which the member leads. */
+/** The state that only a leader has. It is recreated for each term in which the member leads. */
 export interface Leadership {
   readonly progress: Map<NodeId, Progress>;
   readonly reads: ReadRounds;
-  /** The empty entry this term began with: once it is committed, so is everything before it. */
+  /** The index of the empty entry that started this term. Once it is committed, so is everything before it. */
   readonly firstIndex: number;
-  /** No further configuration change before this index is applied. */
+  /** No further configuration change is accepted until this index is applied. */
   pendingConfIndex: number;
   leadTransferee: NodeId | undefined;
   uncommittedBytes: number;
-  /** True if a member may have to be sent something: entries, a commit index, a snapshot. */
+  /** True if a member may need entries, a commit index or a snapshot. */
   isAppendDue: boolean;
 }
 
@@ -36,15 +35,15 @@ export class Core {
   role: Role = 'follower';
   leader: NodeId | undefined = undefined;
   conf: ConfState;
-  /** The configuration as of `log.applied`: what a snapshot of the applied state must say. */
+  /** The configuration as of `log.applied`, which a snapshot of the applied state must contain. */
   appliedConf: ConfState;
 
   electionElapsed = 0;
   heartbeatElapsed = 0;
-  /** Drawn anew from [electionTicks, 2 × electionTicks) with each term and each campaign. */
+  /** Randomized in [electionTicks, 2 × electionTicks) for each term and each campaign. */
   electionTimeout = 0;
   readonly votes = new Map<NodeId, boolean>();
-  /** This node's own vote, given by campaigning, counts once it is durable (RAFT-8). */
+  /** A candidate's vote for itself only counts once it is durable (RAFT-8). */
   isOwnVoteUnwritten = false;
   leading: Leadership | undefined = undefined;
 
@@ -70,7 +69,7 @@ export class Core {
     return this.config.id;
   }
 
-  /** To be called by the leader's code only. */
+  /** Only the leader's code may call this. */
   leadership(): Leadership {
     assert(this.leading !== undefined, 'RAFT-1', `${this.id} is not the leader`);
     return this.leading;
@@ -102,7 +101,7 @@ export class Core {
     this.leader = leader;
   }
 
-  /** Nothing durable changes: neither term nor vote (thesis §9.6). */
+  /** A pre-vote changes neither the term nor the vote, so nothing has to be written (thesis §9.6). */
   becomePreCandidate(): void {
     assert(this.role !== 'leader', 'RAFT-1', 'a leader does not campaign');
     this.#enterTerm(this.term);
@@ -125,9 +124,9 @@ export class Core {
     this.leading = leading;
   }
 
-  /** RAFT-2: terms only go forward. Also the reset that every change of role brings. */
+  /** RAFT-2: terms never decrease. Also resets the state for every role change. */
   #enterTerm(term: number): void {
-    assert(term >= this.term, 'RAFT-2', `term goes back from ${this.term} to ${term}`);
+    assert(term >= this.term, 'RAFT-2', `term decreases from ${this.term} to ${term}`);
     if (term > this.term) {
       this.term = term;
       this.vote = undefined;

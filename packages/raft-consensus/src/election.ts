@@ -1,4 +1,4 @@
-/** Elections: the timer, campaigns, and the answers to other members' campaigns (Raft §5.2, §5.4.1; thesis §9.6). */
+/** Elections: the timer, campaigns, and responses to other members' campaigns (Raft §5.2, §5.4.1; thesis §9.6). */
 import { assert } from './assert.ts';
 import type { Core } from './core.ts';
 import { startLeading } from './leader.ts';
@@ -18,8 +18,7 @@ export function tickElection(core: Core): void {
 
 export function tryCampaign(core: Core, type: CampaignType): void {
   if (core.role === 'leader' || !core.isPromotable()) return;
-  // RAFT-10: a member that has committed but not applied a configuration change counts with the wrong
-  // majority.
+  // RAFT-10: a member with a committed but unapplied configuration change would use the wrong quorum.
   if (core.log.hasUnappliedConf()) return;
   campaign(core, type);
 }
@@ -50,7 +49,7 @@ function askForVotes(core: Core, type: CampaignType): void {
   }
 }
 
-/** Counts a voter's answer; the first one it gave stands. */
+/** Records a voter's response. Only its first response counts. */
 export function recordVote(core: Core, voter: NodeId, granted: boolean): void {
   if (!core.votes.has(voter)) core.votes.set(voter, granted);
   const result = voteResult(core.conf, (id) => core.votes.get(id));
@@ -60,7 +59,7 @@ export function recordVote(core: Core, voter: NodeId, granted: boolean): void {
   else startLeading(core);
 }
 
-/** Within its leader's lease a member neither votes nor takes over a candidate's new term. */
+/** Within its leader's lease, a member neither votes nor adopts a candidate's term. */
 export function refusesWithinLease(core: Core, message: VoteMessage | PreVoteMessage): boolean {
   if (message.type === 'vote' && message.isTransfer) return false;
   return (
@@ -87,8 +86,8 @@ export function handlePreVote(core: Core, message: PreVoteMessage): void {
     core.vote === message.from ||
     (core.vote === undefined && core.leader === undefined);
   const granted = isFree && core.log.isUpToDate(message.lastIndex, message.lastTerm);
-  // A grant carries the term that was asked for, which is ahead of this member's own. A refusal carries this member's
-  // own term, so that the candidate can catch up.
+  // A grant carries the requested term, which is ahead of this member's. A rejection carries this member's term, so that the candidate can
+  // catch up.
   const term = granted ? message.term : core.term;
   answerVote(core, message, 'pre-vote-response', term, granted);
 }

@@ -1,7 +1,4 @@
-/**
- * Followers: accept the leader's messages, answer them, forward requests to the leader (Raft §5.3, §7). Learners are
- * followers that never campaign.
- */
+/** Followers handle the leader's messages and forward requests to it (Raft §5.3, §7). Learners are followers that never campaign. */
 import { membersOf } from './conf-change.ts';
 import type { Core } from './core.ts';
 import { tryCampaign } from './election.ts';
@@ -28,8 +25,8 @@ export function stepFollower(core: Core, message: Message): void {
     case 'read-index-response':
       core.reads.push({ index: message.index, context: message.context });
       return;
-    // Forwarded requests were meant for a leader and are not forwarded again. Answers to what this member asked in an
-    // earlier role no longer count.
+    // Forwarded requests were meant for a leader and are not forwarded again. Responses to this member's requests from an earlier role are
+    // ignored.
     default:
       return;
   }
@@ -44,8 +41,7 @@ function handleAppend(core: Core, message: AppendMessage): void {
   const { log } = core;
   const { prevIndex, prevTerm, entries, commit } = message;
   if (prevIndex < log.commit) {
-    // An outdated message. Nothing up to the commit index can differ, so the answer tells the leader how far this log
-    // is.
+    // An outdated message. The logs match up to the commit index, so report that index to the leader.
     return acknowledge(core, message, log.commit);
   }
   if (!log.matches(prevIndex, prevTerm)) return reject(core, message);
@@ -80,14 +76,14 @@ function reject(core: Core, message: AppendMessage): void {
 }
 
 function handleHeartbeat(core: Core, message: HeartbeatMessage): void {
-  // The leader never names more than it knows to match here (RAFT-5 checks it).
+  // The leader never sends a commit index beyond what it knows to match here (RAFT-5 checks this).
   core.log.commitTo(message.commit);
   const { id: from, term } = core;
   core.send({ type: 'heartbeat-response', from, to: message.from, term, round: message.round });
 }
 
 function handleCommit(core: Core, message: CommitMessage): void {
-  // As with heartbeats, the leader only names an index up to which this log is known to match.
+  // As with heartbeats, the leader only sends an index up to which this log is known to match.
   core.log.commitTo(message.commit);
 }
 

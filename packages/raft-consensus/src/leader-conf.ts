@@ -1,4 +1,4 @@
-/** A leader whose configuration changes (Raft §6). */
+/** How a leader handles a configuration change (Raft §6). */
 import { encodeConfChange, isVoter, leaveJoint } from './conf-change.ts';
 import type { Core } from './core.ts';
 import { commitByQuorum, proposeAsLeader } from './leader.ts';
@@ -8,8 +8,8 @@ import { trackMembers } from './replication.ts';
 /** `core.conf` is the new configuration, just applied. */
 export function confChanged(core: Core): void {
   const leading = core.leadership();
-  // A new member is sent the last entry at once, and its answer shows where to begin. It counts as active until then,
-  // so that the leader does not lose its quorum by adding it.
+  // A new member is sent the last entry immediately, and its response shows where to start. Until then it counts as active, so that adding
+  // it does not cost the leader its quorum.
   trackMembers(core, leading, Math.max(core.log.lastIndex, 1), true);
   if (!isVoter(core.conf, core.id)) return core.becomeFollower(core.term, undefined);
   const { leadTransferee } = leading;
@@ -17,12 +17,12 @@ export function confChanged(core: Core): void {
     leading.leadTransferee = undefined;
   }
   leading.isAppendDue = true;
-  // A smaller quorum may have reached what the larger had not.
+  // A smaller quorum may be able to commit more entries.
   commitByQuorum(core);
   answerConfirmedReads(core, leading);
 }
 
-/** Once a joint configuration that leaves itself is applied, the leader proposes to leave it. */
+/** Once a joint configuration with `autoLeave` is applied, the leader proposes to leave it. */
 export function leaveJointWhenDue(core: Core): void {
   const leading = core.leadership();
   if (!core.conf.autoLeave || leading.pendingConfIndex > core.log.applied) return;

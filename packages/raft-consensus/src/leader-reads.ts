@@ -1,7 +1,4 @@
-/**
- * Linearizable reads at the leader (thesis §6.4): one round of heartbeats for all reads that gathered since
- * the last Ready.
- */
+/** Linearizable reads at the leader (thesis §6.4): one round of heartbeats for all reads that have arrived since the last Ready. */
 import { assert } from './assert.ts';
 import type { Core, Leadership } from './core.ts';
 import { quorumIndex } from './quorum.ts';
@@ -13,17 +10,14 @@ export function readAsLeader(core: Core, context: ReadContext): ReadOutcome {
   return core.leadership().reads.add({ from: core.id, context }) ? 'accepted' : 'too-many-pending';
 }
 
-/**
- * RAFT-9: not before an entry of our own term is committed: until then we may not know what our
- * predecessors committed.
- */
+/** RAFT-9: wait until an entry of this term is committed. Until then, this leader may not know what earlier leaders committed. */
 // #region read-quorum
 export function beginReadRound(core: Core, leading: Leadership): void {
   if (!leading.reads.hasWaiting() || core.log.commit < leading.firstIndex) return;
   leading.reads.begin(core.log.commit);
   if (core.config.readOnly === 'lease') return answer(core, leading.reads.confirm(leading.reads.round));
   answerConfirmedReads(core, leading);
-  // A lone voter has confirmed itself.
+  // A single voter is its own quorum.
   if (confirmedRound(core, leading) < leading.reads.round) broadcastHeartbeat(core, leading);
 }
 // #endregion

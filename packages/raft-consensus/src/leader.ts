@@ -1,6 +1,4 @@
-/**
- * Leaders: take proposals, replicate, commit, hand over (Raft §5.3, §5.4.2, §7; thesis §3.10, §6.2, §6.4).
- */
+/** Leaders accept proposals, replicate and commit entries, and transfer leadership (Raft §5.3, §5.4.2, §7; thesis §3.10, §6.2, §6.4). */
 import { assert, unreachable } from './assert.ts';
 import { ConfChangeError, decodeConfChange, nextConf } from './conf-change.ts';
 import type { Core, Leadership } from './core.ts';
@@ -13,7 +11,7 @@ import { ReadRounds } from './read-index.ts';
 import { progressLimits, sendAppend, sendAppends, sendHeartbeats, trackMembers } from './replication.ts';
 import type { EntryType, NodeId, ProposalOutcome } from './types.ts';
 
-/** A candidate has won: new book-keeping, and an empty entry whose commit commits all that came before. */
+/** Sets up a new leader's state and appends an empty entry. Committing that entry also commits all earlier ones. */
 export function startLeading(core: Core): void {
   const { log } = core;
   const progress = new Map<NodeId, Progress>();
@@ -22,7 +20,7 @@ export function startLeading(core: Core): void {
     progress,
     reads: new ReadRounds(core.config.readsPendingMax),
     firstIndex: log.lastIndex + 1,
-    // The tail may hold a configuration change: take none before all of it is applied.
+    // The inherited entries may contain a configuration change, so accept none until they are all applied.
     pendingConfIndex: log.lastIndex,
     leadTransferee: undefined,
     uncommittedBytes: tailBytes,
@@ -70,7 +68,7 @@ export function stepLeader(core: Core, message: Message): void {
 
 function withProgress(leading: Leadership, message: Message, handle: (progress: Progress) => void): void {
   const progress = leading.progress.get(message.from);
-  if (progress === undefined) return; // removed meanwhile
+  if (progress === undefined) return; // the member has been removed
   progress.isRecentlyActive = true;
   handle(progress);
 }
@@ -82,7 +80,7 @@ export function tickLeader(core: Core): void {
   if (core.electionElapsed >= core.config.electionTicks) {
     core.electionElapsed = 0;
     if (core.config.checkQuorum && !isQuorumActive(core)) return core.becomeFollower(core.term, undefined);
-    // A transfer that has not happened within an election timeout will not: take proposals again.
+    // Abort a transfer that has taken a whole election timeout, and accept proposals again.
     core.leadership().leadTransferee = undefined;
   }
   if (core.heartbeatElapsed >= core.config.heartbeatTicks) {
@@ -105,7 +103,7 @@ export function proposeAsLeader(core: Core, type: EntryType, data: Uint8Array): 
   const leading = core.leadership();
   if (leading.leadTransferee !== undefined) return 'transferring';
   if (data.length > core.config.entryBytesMax) return 'too-large';
-  // A single proposal beyond the limit may still pass through an empty tail, or it never could.
+  // Always accept a proposal if nothing is uncommitted. Otherwise one that exceeds the limit could never be accepted.
   const { uncommittedBytes } = leading;
   if (uncommittedBytes > 0 && data.length > 0) {
     if (uncommittedBytes + data.length > core.config.uncommittedBytesMax) return 'too-many-uncommitted';
@@ -119,7 +117,7 @@ export function proposeAsLeader(core: Core, type: EntryType, data: Uint8Array): 
   return 'accepted';
 }
 
-/** As no other change is pending, the present configuration is the one that the entry will be applied to. */
+/** As no other change is pending, the current configuration is the one that the entry will be applied to. */
 function fitsConf(core: Core, data: Uint8Array): boolean {
   try {
     nextConf(core.conf, decodeConfChange(data));
@@ -152,7 +150,7 @@ export function ownLogWritten(core: Core): void {
 }
 
 // #region commit
-/** RAFT-4: only entries of our own term commit by counting (Raft §5.4.2); earlier ones commit with them. */
+/** RAFT-4: only entries of the current term are committed by counting replicas (Raft §5.4.2). Earlier entries are committed with them. */
 export function commitByQuorum(core: Core): void {
   const { log } = core;
   const leading = core.leadership();
@@ -193,7 +191,7 @@ function handleAppendResponse(core: Core, message: AppendResponseMessage, progre
 function handleHeartbeatResponse(core: Core, message: HeartbeatResponseMessage, progress: Progress): void {
   const leading = core.leadership();
   progress.unpause();
-  // Even through a full window: if all that filled it was lost, this empty append is answered and clears it.
+  // Send even if the window is full. If all in-flight appends were lost, the response to this empty one clears the window.
   if (progress.match < core.log.lastIndex || progress.state === 'probe') {
     sendAppend(core, message.from, progress, true);
   }
@@ -202,7 +200,7 @@ function handleHeartbeatResponse(core: Core, message: HeartbeatResponseMessage, 
   answerConfirmedReads(core, leading);
 }
 
-/** Before a Ready is made up: begin the round for the reads that gathered, and send what members may have. */
+/** Runs before a Ready is built: starts a round for the pending reads, and sends members whatever they are due. */
 export function flush(core: Core): void {
   const { leading } = core;
   if (leading === undefined) return;

@@ -15,21 +15,21 @@ function entryOf(index: number, term: number, bytes = 1): Entry {
 }
 
 const upToDate: [string, number, number, boolean][] = [
-  ['a later last term wins, however short', 1, 4, true],
-  ['the same last term and length is enough', 3, 3, true],
+  ['a shorter log with a later last term', 1, 4, true],
+  ['the same last term and length', 3, 3, true],
   ['the same last term, longer', 4, 3, true],
   ['the same last term, shorter', 2, 3, false],
-  ['an earlier last term, however long', 9, 2, false],
+  ['a longer log with an earlier last term', 9, 2, false],
 ];
 for (const [name, index, term, want] of upToDate) {
   test(`§5.4.1 up to date: ${name}`, () => assert.equal(logOf([1, 2, 3]).isUpToDate(index, term), want));
 }
 
 const conflicts: [string, number[], number[], number, number[]][] = [
-  ['what is there already stays, with all that follows it', [1, 1, 2], [1], 1, [1, 1, 2]],
-  ['what is new is added', [1, 1], [2, 2], 2, [1, 1, 2, 2]],
-  ['a conflicting tail is cut off', [1, 1, 2, 2], [3], 2, [1, 1, 3]],
-  ['nothing sent, nothing changed', [1, 1, 2], [], 1, [1, 1, 2]],
+  ['matching entries are kept, and so are the entries after them', [1, 1, 2], [1], 1, [1, 1, 2]],
+  ['new entries are appended', [1, 1], [2, 2], 2, [1, 1, 2, 2]],
+  ['a conflicting tail is truncated', [1, 1, 2, 2], [3], 2, [1, 1, 3]],
+  ['an empty append changes nothing', [1, 1, 2], [], 1, [1, 1, 2]],
 ];
 for (const [name, before, sent, prev, want] of conflicts) {
   test(`RAFT-7 following a leader: ${name}`, () => {
@@ -46,13 +46,13 @@ for (const [name, before, sent, prev, want] of conflicts) {
   });
 }
 
-test('RAFT-7 a committed entry is never cut off', () => {
+test('RAFT-7 a committed entry is never truncated', () => {
   const log = logOf([1, 1, 1]);
   log.commitTo(2);
   assert.throws(() => log.follow(1, [entryOf(2, 3)]), /RAFT-7/);
 });
 
-test('RAFT-5 commit goes forward only, and not beyond the log', () => {
+test('RAFT-5 the commit index never decreases or passes the end of the log', () => {
   const log = logOf([1, 1, 1]);
   log.commitTo(2);
   log.commitTo(1);
@@ -60,7 +60,7 @@ test('RAFT-5 commit goes forward only, and not beyond the log', () => {
   assert.throws(() => log.commitTo(4), /RAFT-5/);
 });
 
-test('RAFT-6 committed entries are handed out once, in order, in pages', () => {
+test('RAFT-6 committed entries are delivered once, in order and in batches', () => {
   const log = logOf([1, 1, 1, 1]);
   log.commitTo(4);
   const pages = [log.takeCommitted(2), log.takeCommitted(2), log.takeCommitted(2)];
@@ -73,7 +73,7 @@ test('RAFT-6 committed entries are handed out once, in order, in pages', () => {
   assert.throws(() => log.compact(3), /RAFT-6/);
 });
 
-test('RAFT-8 a write that a truncation overtook acknowledges only what is left of it', () => {
+test('RAFT-8 if the log is truncated during a write, the write only acknowledges the remaining entries', () => {
   const log = logOf([1]);
   log.append([entryOf(2, 1), entryOf(3, 1)]);
   const old = log.takeUnwritten().write;
@@ -94,16 +94,16 @@ test('RAFT-12 writes are acknowledged in order', () => {
 
 const hints: [string, number[], number, number, { index: number; term: number }][] = [
   ['skips its own later terms', [1, 3, 3, 4, 4, 5], 6, 3, { index: 3, term: 3 }],
-  ['stays where it fits', [1, 1, 2, 2], 4, 5, { index: 4, term: 2 }],
-  ['goes to the beginning', [5, 5, 5], 3, 2, { index: 0, term: 0 }],
-  ['takes no more than it has', [1, 1], 9, 1, { index: 2, term: 1 }],
+  ['stays at an index whose term can match', [1, 1, 2, 2], 4, 5, { index: 4, term: 2 }],
+  ['can go back to the start of the log', [5, 5, 5], 3, 2, { index: 0, term: 0 }],
+  ['is limited to the end of the log', [1, 1], 9, 1, { index: 2, term: 1 }],
 ];
 for (const [name, terms, index, term, want] of hints) {
   test(`the conflict hint ${name}`, () =>
     assert.deepEqual(logOf(terms).lastAtOrBelowTerm(index, term), want));
 }
 
-test('a compacted log knows the term at its edge and nothing before it', () => {
+test('a compacted log knows the term of its last compacted entry, but no earlier ones', () => {
   const log = logOf([1, 2, 3, 3]);
   log.commitTo(4);
   log.takeCommitted(100);
@@ -117,7 +117,7 @@ test('a compacted log knows the term at its edge and nothing before it', () => {
   assert.throws(() => log.slice(2, 3), /RAFT-7/);
 });
 
-test('a slice takes at least one entry, then as many as fit', () => {
+test('a slice contains at least one entry, and then as many as fit', () => {
   const log = logOf([]);
   log.append([entryOf(1, 1, 50), entryOf(2, 1, 5), entryOf(3, 1, 5)]);
   assert.equal(log.slice(1, 3, 10).length, 1);

@@ -1,16 +1,15 @@
 /**
- * The replicated log in memory: everything since the last compaction, and five marks in it.
+ * The in-memory log: all entries since the last compaction, and five positions in it.
  *
  *   snapshotIndex ≤ applied ≤ applying ≤ commit ≤ lastIndex          stable ≤ offered ≤ lastIndex
  *
- * `applying` and `offered` are what Readies have handed out for applying and for writing; `applied` and
- * `stable` what the driver has acknowledged. (Right after a restored snapshot `applied` lags behind
- * `snapshotIndex` until it is advanced.)
+ * `applying` and `offered` are what Readies have handed to the driver to apply and to write. `applied` and `stable` are what the driver has
+ * acknowledged. Right after a snapshot is restored, `applied` is behind `snapshotIndex` until the Ready is advanced.
  */
 import { assert } from './assert.ts';
 import type { Entry, InitialState, Snapshot } from './types.ts';
 
-/** A write in the driver's hands. A later truncation lowers `lastIndex`: what it acknowledges is no longer our log. */
+/** A write that the driver has not finished. A later truncation lowers `lastIndex`, because the truncated entries no longer count. */
 export interface LogWrite {
   lastIndex: number;
 }
@@ -28,7 +27,7 @@ export class RaftLog {
 
   #entries: Entry[];
   #writes: LogWrite[] = [];
-  /** Indexes of conf-change entries in the log, ascending: few, and asked for before each campaign. */
+  /** The indexes of the log's conf-change entries, ascending. There are few, and they are checked before each campaign. */
   #confIndexes: number[] = [];
 
   constructor(initial: InitialState) {
@@ -63,7 +62,7 @@ export class RaftLog {
     return this.#entries.at(-1)?.term ?? this.snapshotTerm;
   }
 
-  /** The term of an index; undefined where the log does not reach (compacted, or not there yet). */
+  /** The term of an entry; undefined if it is compacted or does not exist yet. */
   termAt(index: number): number | undefined {
     if (index === this.snapshotIndex) return this.snapshotTerm;
     return this.#entries[index - this.snapshotIndex - 1]?.term;
@@ -78,9 +77,9 @@ export class RaftLog {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
 
-  /** Entries from..to (inclusive), at least one if there is one, then as many as fit into `bytesMax`. */
+  /** Returns the entries from..to (inclusive) that fit into `bytesMax`, but at least one if there is any. */
   slice(from: number, to: number, bytesMax = Number.POSITIVE_INFINITY): Entry[] {
-    assert(from > this.snapshotIndex, 'RAFT-7', `entry ${from} is compacted away`);
+    assert(from > this.snapshotIndex, 'RAFT-7', `entry ${from} has been compacted`);
     const start = from - this.snapshotIndex - 1;
     const limit = Math.min(to - this.snapshotIndex, this.#entries.length);
     let bytes = 0;
@@ -99,15 +98,12 @@ export class RaftLog {
     return bytes;
   }
 
-  /** A leader's own new entries (RAFT-3: it only ever appends). */
+  /** Appends a leader's own new entries (RAFT-3: a leader only appends). */
   append(entries: readonly Entry[]): void {
     this.#push(entries);
   }
 
-  /**
-   * A leader's entries at a follower: cuts off a conflicting tail, adds what is new. Returns the last index
-   * that matches.
-   */
+  /** Appends the leader's entries on a follower, truncating any conflicting tail. Returns the last matching index. */
   follow(prevIndex: number, entries: readonly Entry[]): number {
     const isNew = (entry: Entry): boolean => !this.matches(entry.index, entry.term);
     const from = entries.findIndex(isNew);
@@ -124,7 +120,7 @@ export class RaftLog {
     return prevIndex + entries.length;
   }
 
-  /** RAFT-5: commit only goes forward, and never beyond the log. */
+  /** RAFT-5: the commit index never decreases or passes the end of the log. */
   commitTo(index: number): void {
     if (index <= this.commit) return;
     assert(index <= this.lastIndex, 'RAFT-5', `commit ${index} is beyond the log ${this.lastIndex}`);
@@ -132,8 +128,8 @@ export class RaftLog {
   }
 
   /**
-   * The last index ≤ `index` whose term is ≤ `term`, and its term: both sides of a failed probe use it to skip whole terms. Terms only rise
-   * along a log, so this is a binary search. Term 0 = unknown (compacted).
+   * Returns the last index ≤ `index` whose term is ≤ `term`, and its term, which is 0 if it is compacted. After a failed probe, both sides
+   * use this to skip whole terms. Terms never decrease along a log, so this is a binary search.
    */
   lastAtOrBelowTerm(index: number, term: number): { index: number; term: number } {
     let low = this.snapshotIndex;
@@ -186,7 +182,7 @@ export class RaftLog {
     return { entries, write };
   }
 
-  /** The oldest write is durable. */
+  /** Records that the oldest pending write is durable. */
   written(write: LogWrite): void {
     assert(this.#writes.shift() === write, 'RAFT-12', 'writes must be acknowledged in order');
     this.stable = Math.max(this.stable, write.lastIndex);
@@ -214,11 +210,7 @@ export class RaftLog {
     for (const entry of entries) {
       const next = this.lastIndex + 1;
       assert(entry.index === next, 'RAFT-7', `entry ${entry.index} where ${next} is expected`);
-      assert(
-        entry.term >= this.lastTerm,
-        'RAFT-7',
-        `entry ${entry.index} goes back from term ${this.lastTerm}`,
-      );
+      assert(entry.term >= this.lastTerm, 'RAFT-7', `entry ${entry.index} has a term below ${this.lastTerm}`);
       this.#entries.push(entry);
       if (entry.type === 'conf-change') this.#confIndexes.push(entry.index);
     }

@@ -1,7 +1,6 @@
 /**
- * The messages between members. They are plain data (strings, numbers, booleans, bytes, arrays), so that any
- * transport can encode them. A message may be lost, duplicated, delayed or overtaken; safety never depends on an
- * answer.
+ * The messages between members. They are plain data (strings, numbers, booleans, bytes, arrays), so that any transport can encode them. A
+ * message may be lost, duplicated, delayed or reordered, and safety never depends on a response.
  */
 import { unreachable } from './assert.ts';
 import type { Entry, EntryType, NodeId, ReadContext, Snapshot } from './types.ts';
@@ -9,14 +8,11 @@ import type { Entry, EntryType, NodeId, ReadContext, Snapshot } from './types.ts
 interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
-  /**
-   * The sender's term (for `pre-vote` and a granted `pre-vote-response` the term asked for); 0 on forwarded
-   * requests.
-   */
+  /** The sender's term (for `pre-vote` and a granted `pre-vote-response` the requested term); 0 on forwarded requests. */
   readonly term: number;
 }
 
-/** Entries that follow (`prevIndex`, `prevTerm`); none asks how far the follower's log agrees. */
+/** The entries that follow (`prevIndex`, `prevTerm`). An append without entries probes how far the follower's log matches. */
 export interface AppendMessage extends Envelope {
   readonly type: 'append';
   readonly prevIndex: number;
@@ -26,8 +22,8 @@ export interface AppendMessage extends Envelope {
 }
 
 /**
- * Accepted: `index` is the last entry known to match. Rejected: `index` is the refused `prevIndex`, and the
- * hint is the last place where the follower's log can agree: its index, and the follower's term there.
+ * If accepted, `index` is the last entry known to match. If rejected, `index` is the rejected `prevIndex`, and the hint has the index and
+ * term of the last entry at which the follower's log could match.
  */
 export interface AppendResponseMessage extends Envelope {
   readonly type: 'append-response';
@@ -37,7 +33,7 @@ export interface AppendResponseMessage extends Envelope {
   readonly hintTerm: number;
 }
 
-/** `round` numbers the leader's read-index rounds; an answer confirms that and all earlier rounds. */
+/** `round` numbers the leader's read-index rounds; a response confirms that and all earlier rounds. */
 export interface HeartbeatMessage extends Envelope {
   readonly type: 'heartbeat';
   readonly commit: number;
@@ -45,8 +41,8 @@ export interface HeartbeatMessage extends Envelope {
 }
 
 /**
- * Tells a follower that entries it has acknowledged are committed up to this index. It needs no answer: if it is
- * lost, the next append or heartbeat carries the same index.
+ * Tells a follower that entries it has acknowledged are committed up to this index. It needs no response: if it is lost, the next append or
+ * heartbeat carries the same index.
  */
 export interface CommitMessage extends Envelope {
   readonly type: 'commit';
@@ -59,10 +55,9 @@ export interface HeartbeatResponseMessage extends Envelope {
 }
 
 /**
- * Sent when the log no longer reaches back to what the follower needs. The core fills in the metadata of the leader's
- * applied state, without data. The driver either adds the data, or transfers the state on another way and steps this
- * message at the receiver when the state has arrived; it may replace the metadata by that of the state it really
- * sends. It reports the outcome by `reportSnapshot`.
+ * Sent when the follower needs entries that have been compacted. The core fills in the metadata of the leader's applied state, but no data.
+ * The driver either adds the data, or transfers the state separately and steps this message at the receiver once it has arrived. It may
+ * replace the metadata with that of the state it actually sends, and reports the outcome with `reportSnapshot`.
  */
 export interface SnapshotMessage extends Envelope {
   readonly type: 'snapshot';
@@ -78,9 +73,8 @@ export interface VoteMessage extends Envelope {
 }
 
 /**
- * `commit` is the voter's commit index and `commitTerm` that entry's term. A candidate may have an entry without
- * knowing that it is committed; if that entry is a configuration change, the candidate could go on asking the wrong
- * members for ever (RAFT-17).
+ * `commit` is the voter's commit index and `commitTerm` that entry's term. A candidate may have an entry without knowing that it is
+ * committed; if that entry is a configuration change, the candidate could keep asking the wrong members forever (RAFT-17).
  */
 export interface VoteResponseMessage extends Envelope {
   readonly type: 'vote-response';
@@ -108,13 +102,13 @@ export interface TimeoutNowMessage extends Envelope {
   readonly type: 'timeout-now';
 }
 
-/** A follower passes on `transferLeadership(transferee)`. */
+/** A follower forwards `transferLeadership(transferee)` to the leader. */
 export interface TransferLeaderMessage extends Envelope {
   readonly type: 'transfer-leader';
   readonly transferee: NodeId;
 }
 
-/** A follower passes on proposals. */
+/** A follower forwards proposals to the leader. */
 export interface ProposeMessage extends Envelope {
   readonly type: 'propose';
   readonly entryType: EntryType;
@@ -153,9 +147,9 @@ export type Message =
 export type MessageType = Message['type'];
 
 /**
- * Whether a message promises something that must be on disk first (RAFT-8). `Ready` keeps the two kinds apart.
- * Vote requests wait too, beyond what the paper asks: a candidate that crashed before its term and log were
- * durable would ask for the same term again, with a shorter log, and collect the votes given to the longer one.
+ * Whether a message must wait until the state that it reports is on disk (RAFT-8). `Ready` keeps the two kinds apart. Vote requests wait
+ * too, beyond what the paper asks: a candidate that crashed before its term and log were durable would ask for the same term again, with a
+ * shorter log, and collect the votes given to the longer one.
  */
 export function mustWaitForWrite(message: Message): boolean {
   switch (message.type) {

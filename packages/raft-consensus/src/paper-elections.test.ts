@@ -14,7 +14,7 @@ function roleOf(lone: SingleMember): Role {
 // §5.1 terms
 
 for (const role of ['follower', 'candidate', 'leader'] as const) {
-  test(`§5.1 RAFT-2 a ${role} that hears of a later term enters it as a follower`, () => {
+  test(`§5.1 RAFT-2 a ${role} that sees a later term becomes a follower in that term`, () => {
     const lone = new SingleMember(bare);
     if (role === 'candidate') lone.raft.campaign();
     if (role === 'leader') lone.elected();
@@ -28,7 +28,7 @@ for (const role of ['follower', 'candidate', 'leader'] as const) {
   });
 }
 
-test('§5.1 a message of an earlier term is refused', () => {
+test('§5.1 a message of an earlier term is rejected', () => {
   const lone = new SingleMember({ ...bare, hardState: { term: 5 } });
   lone.step({ ...append, from: '2', term: 4, entries: [entryOf(1, 4)] });
   assert.deepEqual([lone.settle(), lone.raft.status().lastIndex], [[], 0]);
@@ -36,7 +36,7 @@ test('§5.1 a message of an earlier term is refused', () => {
 
 // §5.2 leader election
 
-test('§5.2 a follower that hears nothing for its election timeout asks all others for votes', () => {
+test('§5.2 a follower requests votes after an election timeout without messages', () => {
   const lone = new SingleMember({ ...bare, electionTicks: 5 });
   lone.ticks(4);
   assert.equal(roleOf(lone), 'follower');
@@ -51,7 +51,7 @@ test('§5.2 a follower that hears nothing for its election timeout asks all othe
   );
 });
 
-test('§5.2 a follower that hears its leader does not campaign', () => {
+test('§5.2 a follower that hears from its leader does not campaign', () => {
   const lone = new SingleMember({ ...bare, electionTicks: 5 });
   for (let i = 0; i < 10; i++) {
     lone.ticks(3);
@@ -61,13 +61,13 @@ test('§5.2 a follower that hears its leader does not campaign', () => {
 });
 
 const elections: [string, number, [boolean, boolean, boolean, boolean], Role][] = [
-  ['all say yes', 4, [true, true, true, true], 'leader'],
-  ['a majority is enough', 2, [true, true, false, false], 'leader'],
-  ['one less is not', 1, [true, false, false, false], 'candidate'],
-  ['a majority says no', 3, [false, false, false, false], 'follower'],
+  ['all grant their vote', 4, [true, true, true, true], 'leader'],
+  ['a majority grants its vote', 2, [true, true, false, false], 'leader'],
+  ['one vote short of a majority', 1, [true, false, false, false], 'candidate'],
+  ['a majority rejects', 3, [false, false, false, false], 'follower'],
 ];
 for (const [name, count, answers, want] of elections) {
-  test(`§5.2 RAFT-1 of five members ${name}: ${want}`, () => {
+  test(`§5.2 RAFT-1 with five members, ${name}: ${want}`, () => {
     const lone = new SingleMember({ ...bare, conf: confOf(['1', '2', '3', '4', '5']) });
     lone.raft.campaign();
     lone.settle();
@@ -78,7 +78,7 @@ for (const [name, count, answers, want] of elections) {
   });
 }
 
-test('§5.2 an answer that comes twice counts once', () => {
+test('§5.2 a duplicate vote response counts once', () => {
   const lone = new SingleMember({ ...bare, conf: confOf(['1', '2', '3', '4', '5']) });
   lone.raft.campaign();
   lone.settle();
@@ -97,7 +97,7 @@ test('§5.2 RAFT-8 a candidate counts its own vote only when it is durable', () 
   assert.equal(roleOf(lone), 'leader');
 });
 
-test('§5.2 RAFT-1 one vote per term, first come first served, and again to the same candidate', () => {
+test('§5.2 RAFT-1 a member votes for only the first candidate of a term, and may repeat that vote', () => {
   const lone = new SingleMember(bare);
   const ask = (from: string): boolean | undefined => {
     lone.step({ type: 'vote', from, term: 3, lastIndex: 0, lastTerm: 0, isTransfer: false });
@@ -106,7 +106,7 @@ test('§5.2 RAFT-1 one vote per term, first come first served, and again to the 
   assert.deepEqual([ask('2'), ask('3'), ask('2')], [true, false, true]);
 });
 
-test('§5.2 RAFT-1 the vote is remembered over a restart', () => {
+test('§5.2 RAFT-1 a vote survives a restart', () => {
   const lone = new SingleMember({ ...bare, hardState: { term: 3, vote: '2' } });
   lone.step({ type: 'vote', from: '3', term: 3, lastIndex: 9, lastTerm: 2, isTransfer: false });
   assert.equal(lone.sent('vote-response')[0]?.granted, false);
@@ -120,7 +120,7 @@ test('§5.2 a candidate yields to a leader of its own term', () => {
   assert.deepEqual([roleOf(lone), lone.raft.status().leader], ['follower', '3']);
 });
 
-test('§5.2 RAFT-1 two leaders in one term stop the member that sees them', () => {
+test('§5.2 RAFT-1 a member stops if it sees two leaders in one term', () => {
   const lone = new SingleMember(bare).elected();
   assert.throws(() => lone.step({ ...append, from: '3', term: 1 }), /RAFT-1/);
 });
@@ -143,10 +143,10 @@ test('§5.2 election timeouts are spread over [electionTicks, 2 × electionTicks
   assert.deepEqual([...seen], [10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
 });
 
-test('§5.2 a leader sends heartbeats to all, each heartbeatTicks', () => {
+test('§5.2 a leader sends heartbeats to all members every heartbeatTicks', () => {
   const lone = new SingleMember({ ...bare, heartbeatTicks: 2, electionTicks: 10 }).elected();
   lone.settle();
-  lone.ticks(2); // its first append has told them that it leads
+  lone.ticks(2); // its first append replaces the first heartbeat
   assert.equal(lone.sent('heartbeat').length, 0);
   lone.ticks(4);
   assert.deepEqual(
@@ -155,7 +155,7 @@ test('§5.2 a leader sends heartbeats to all, each heartbeatTicks', () => {
   );
 });
 
-test('§5.2 RAFT-9 an append stands in for a heartbeat, but not for one that a read waits for', () => {
+test('§5.2 RAFT-9 an append replaces a heartbeat, unless a read is waiting for that heartbeat', () => {
   const lone = new SingleMember({ ...bare, electionTicks: 10 }).elected();
   lone.acknowledge('2', 1);
   lone.settle();
@@ -165,7 +165,7 @@ test('§5.2 RAFT-9 an append stands in for a heartbeat, but not for one that a r
   lone.raft.propose(new Uint8Array(1));
   lone.settle();
   lone.ticks(1);
-  assert.equal(beatsTo2(), 0, 'the proposal told it');
+  assert.equal(beatsTo2(), 0, 'the append replaced the heartbeat');
   lone.raft.propose(new Uint8Array(1));
   lone.raft.readIndex('a read');
   lone.settle();
@@ -211,7 +211,7 @@ test('§9.6 granting a pre-vote changes nothing, so it may be granted to several
   assert.equal(lone.raft.status().term, 0);
 });
 
-test('§9.6 a majority of pre-votes starts the election, and grants for an earlier one do not', () => {
+test('§9.6 a majority of pre-votes starts the election, but grants from an earlier pre-vote do not count', () => {
   const lone = new SingleMember({ hardState: { term: 4 } });
   lone.raft.campaign();
   lone.step({ type: 'pre-vote-response', from: '2', term: 4, granted: true });
@@ -220,14 +220,14 @@ test('§9.6 a majority of pre-votes starts the election, and grants for an earli
   assert.deepEqual([roleOf(lone), lone.raft.status().term], ['candidate', 5]);
 });
 
-test('§9.6 a refusal from a later term brings the asker up to it', () => {
+test('§9.6 a rejection from a later term moves the pre-candidate to that term', () => {
   const lone = new SingleMember();
   lone.raft.campaign();
   lone.step({ type: 'pre-vote-response', from: '2', term: 6, granted: false });
   assert.deepEqual([roleOf(lone), lone.raft.status().term], ['follower', 6]);
 });
 
-test('§6.2 within the lease nobody who campaigns is answered, unless the leader asked for it', () => {
+test('§6.2 within the lease, vote requests are ignored unless they are part of a leadership transfer', () => {
   const lone = new SingleMember({ electionTicks: 5 });
   lone.step({ ...append, from: '2', term: 1 });
   lone.settle();
@@ -239,7 +239,7 @@ test('§6.2 within the lease nobody who campaigns is answered, unless the leader
   assert.equal(lone.sent('vote-response')[0]?.granted, true);
 });
 
-test('§6.2 a leader that does not hear a majority within an election timeout steps down', () => {
+test('§6.2 a leader that does not hear from a majority within an election timeout steps down', () => {
   const lone = new SingleMember({ electionTicks: 5 }).elected();
   lone.step({ type: 'heartbeat-response', from: '2', term: 1, round: 0 });
   lone.ticks(5);

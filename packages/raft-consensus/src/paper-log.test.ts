@@ -35,7 +35,7 @@ test('§5.3 an entry commits when a majority has it, and is applied then', () =>
   );
 });
 
-test('§5.3 followers learn the commit index from the next append, and apply what they have of it', () => {
+test('§5.3 followers learn the commit index from the next append, and apply the committed entries that they have', () => {
   const lone = new SingleMember(bare);
   lone.step({ ...append, from: '2', term: 1, entries: [entryOf(1, 1), entryOf(2, 1)], commit: 1 });
   lone.settle();
@@ -45,7 +45,7 @@ test('§5.3 followers learn the commit index from the next append, and apply wha
   assert.equal(lone.applied.length, 2);
 });
 
-test('§5.3 RAFT-7 a follower commits no further than the append it matched', () => {
+test('§5.3 RAFT-7 a follower does not commit beyond the last entry that is known to match', () => {
   const lone = new SingleMember({ ...bare, logTerms: [1, 2, 2] });
   lone.step({ ...append, from: '2', term: 3, prevIndex: 1, prevTerm: 1, commit: 3 });
   assert.equal(lone.raft.status().commit, 1);
@@ -55,14 +55,14 @@ test('§5.3 RAFT-7 a follower commits no further than the append it matched', ()
 const LEADER = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
 const figure7: [string, number[]][] = [
   ['a: one entry is missing', [1, 1, 1, 4, 4, 5, 5, 6, 6]],
-  ['b: many are missing', [1, 1, 1, 4]],
-  ['c: one too many', [...LEADER, 6]],
-  ['d: two too many of a later term', [...LEADER, 7, 7]],
-  ['e: some missing, some too many', [1, 1, 1, 4, 4, 4, 4]],
-  ['f: much missing, much too many', [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
+  ['b: many entries are missing', [1, 1, 1, 4]],
+  ['c: one extra entry', [...LEADER, 6]],
+  ['d: two extra entries of a later term', [...LEADER, 7, 7]],
+  ['e: some missing and some extra entries', [1, 1, 1, 4, 4, 4, 4]],
+  ['f: many missing and many extra entries', [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
 ];
 for (const [name, terms] of figure7) {
-  test(`§5.3 RAFT-7 figure 7 ${name}: the leader's log replaces it, with a refusal per term at most`, () => {
+  test(`§5.3 RAFT-7 figure 7 ${name}: the leader repairs the log with at most one rejection per term`, () => {
     const leader = new SingleMember({
       ...bare,
       logTerms: LEADER,
@@ -88,7 +88,7 @@ for (const [name, terms] of figure7) {
 
 // §5.4.2 committing entries of earlier terms; what must be durable
 
-test('§5.4.2 RAFT-4 figure 8: an entry of an earlier term commits only with one of the own term', () => {
+test('§5.4.2 RAFT-4 figure 8: an entry of an earlier term is only committed together with one of the current term', () => {
   const lone = new SingleMember({ ...bare, logTerms: [1, 2], hardState: { term: 2 } }).elected();
   lone.settle();
   lone.acknowledge('2', 2);
@@ -98,7 +98,7 @@ test('§5.4.2 RAFT-4 figure 8: an entry of an earlier term commits only with one
   assert.equal(lone.raft.status().commit, 3);
 });
 
-test('§5.4.2 RAFT-3 a new leader begins its term with an empty entry and cuts nothing from its log', () => {
+test('§5.4.2 RAFT-3 a new leader starts its term with an empty entry and does not truncate its log', () => {
   const lone = new SingleMember({ ...bare, logTerms: [1, 1, 2] }).elected();
   const { lastIndex, term } = lone.raft.status();
   const appended = lone.sent('append').find(({ to }) => to === '2');
@@ -106,7 +106,7 @@ test('§5.4.2 RAFT-3 a new leader begins its term with an empty entry and cuts n
   assert.equal(appended?.entries[0]?.data.length, 0);
 });
 
-test("RAFT-8 the leader's own copy counts only when it is written, while its appends leave at once", () => {
+test('RAFT-8 the leader sends appends immediately, but counts its own copy only once it is written', () => {
   const lone = new SingleMember({ ...bare, conf: confOf(['1', '2']) }).elected();
   lone.settle();
   lone.acknowledge('2', 1);
@@ -124,7 +124,7 @@ test("RAFT-8 the leader's own copy counts only when it is written, while its app
   assert.equal(lone.raft.status().commit, 2);
 });
 
-test('RAFT-8 votes, vote requests and acknowledgements wait for the write, all else need not', () => {
+test('RAFT-8 only votes, vote requests and acknowledgements wait for the write', () => {
   const envelope = { from: '1', to: '2', term: 1 };
   const vote = { ...envelope, lastIndex: 0, lastTerm: 0 };
   assert.ok(
@@ -148,7 +148,7 @@ test('RAFT-12 Readies are persisted and advanced in the order they were taken', 
   assert.throws(() => lone.raft.advance(second), /RAFT-12/);
 });
 
-test('RAFT-13 the uncommitted tail is bounded, and what is committed makes room', () => {
+test('RAFT-13 uncommitted entries are limited, and committing frees up room', () => {
   const lone = new SingleMember({ ...bare, uncommittedBytesMax: 10, entryBytesMax: 20 }).elected();
   lone.settle();
   const ten = new Uint8Array(10);
@@ -163,7 +163,7 @@ test('RAFT-13 the uncommitted tail is bounded, and what is committed makes room'
 
 // §6 membership
 
-test('§6 a learner neither campaigns nor counts', () => {
+test('§6 a learner neither campaigns nor counts towards a quorum', () => {
   const conf = confOf(['2', '3'], ['1']);
   const learner = new SingleMember({ ...bare, conf, electionTicks: 5 });
   learner.ticks(50);
@@ -175,7 +175,7 @@ test('§6 a learner neither campaigns nor counts', () => {
   assert.equal(leader.raft.status().commit, 0);
 });
 
-test('§6 RAFT-10 who has committed but not applied a configuration change does not campaign', () => {
+test('§6 RAFT-10 a member with a committed but unapplied configuration change does not campaign', () => {
   const lone = new SingleMember({ ...bare, electionTicks: 5 });
   const data = encodeConfChange(confChange([{ type: 'add-learner', node: '4' }]));
   const entry = { index: 1, term: 1, type: 'conf-change', data } as const;
@@ -187,7 +187,7 @@ test('§6 RAFT-10 who has committed but not applied a configuration change does 
   assert.equal(roleOf(lone), 'candidate');
 });
 
-test('§6 RAFT-17 a refused candidate learns what is committed, and applies it first', () => {
+test('§6 RAFT-17 a rejected candidate learns the commit index, and applies the entries before it campaigns again', () => {
   const lone = new SingleMember(bare);
   const data = encodeConfChange(confChange([{ type: 'remove', node: '3' }]));
   const entry = { index: 1, term: 1, type: 'conf-change', data } as const;
@@ -196,14 +196,18 @@ test('§6 RAFT-17 a refused candidate learns what is committed, and applies it f
   lone.settle();
   const refusal = { type: 'vote-response', from: '3', term: 2, granted: false } as const;
   lone.step({ ...refusal, commit: 1, commitTerm: 9 });
-  assert.deepEqual([roleOf(lone), lone.raft.status().commit], ['candidate', 0], 'another log is no news');
+  assert.deepEqual(
+    [roleOf(lone), lone.raft.status().commit],
+    ['candidate', 0],
+    'the commit index of a different log is ignored',
+  );
   lone.step({ ...refusal, commit: 1, commitTerm: 1 });
   assert.deepEqual([roleOf(lone), lone.raft.status().commit], ['follower', 1]);
   lone.settle();
   assert.deepEqual(lone.raft.status().conf.voters, ['1', '2']);
 });
 
-test('§6 one change at a time, and none that does not fit', () => {
+test('§6 configuration changes are accepted one at a time, and only if they are valid', () => {
   const lone = new SingleMember(bare).elected();
   lone.settle();
   const add4 = confChange([{ type: 'add-voter', node: '4' }]);
@@ -218,7 +222,7 @@ test('§6 one change at a time, and none that does not fit', () => {
   assert.deepEqual(lone.raft.status().conf.voters, ['1', '2', '3', '4']);
 });
 
-test('§6 a leader that is removed steps down when that is applied', () => {
+test('§6 a leader steps down when its own removal is applied', () => {
   const lone = new SingleMember(bare).elected();
   lone.settle();
   lone.acknowledge('2', 1);
@@ -250,7 +254,7 @@ test('§7 a snapshot replaces the log, the state and the configuration', () => {
   assert.deepEqual(lone.raft.status().conf, conf);
 });
 
-test('§7 an old snapshot, or one for others, changes nothing', () => {
+test('§7 an outdated snapshot, or one whose configuration lacks this member, is ignored', () => {
   const lone = new SingleMember({ ...bare, logTerms: [1, 1, 1], hardState: { commit: 3 } });
   const old = { index: 2, term: 1, conf: confOf(['1', '2', '3']) };
   lone.step({ type: 'snapshot', from: '2', term: 1, snapshot: { metadata: old } });
@@ -263,7 +267,7 @@ test('§7 an old snapshot, or one for others, changes nothing', () => {
   assert.equal(lone.raft.status().lastIndex, 3);
 });
 
-test('§7 a node on its way in takes a state from before it was added, and campaigns only as a member', () => {
+test('§7 a joining node accepts a snapshot from before it was added, and only campaigns once it is a member', () => {
   const lone = new SingleMember({ ...bare, electionTicks: 5, conf: confOf([]) });
   lone.ticks(20);
   assert.deepEqual([roleOf(lone), lone.sent('vote')], ['follower', []]);
@@ -285,7 +289,7 @@ test('§7 while a snapshot waits to be restored, its receiver does not campaign'
 
 // §8 client interaction; thesis §6.4
 
-test('§8 RAFT-9 a read is answered after a commit of this term and the word of a majority since', () => {
+test('§8 RAFT-9 a read waits for a commit in this term, and then for confirmation by a majority', () => {
   const lone = new SingleMember(bare).elected();
   lone.settle();
   lone.raft.readIndex('a');
@@ -299,7 +303,7 @@ test('§8 RAFT-9 a read is answered after a commit of this term and the word of 
   assert.deepEqual(lone.raft.ready()?.reads, [{ index: 1, context: 'a' }]);
 });
 
-test('§8 RAFT-9 a late answer to an earlier round does not confirm a later read', () => {
+test('§8 RAFT-9 a late response to an earlier round does not confirm a later read', () => {
   const lone = new SingleMember(bare).elected();
   lone.settle();
   lone.acknowledge('2', 1);
@@ -313,7 +317,7 @@ test('§8 RAFT-9 a late answer to an earlier round does not confirm a later read
   assert.equal(lone.raft.ready()?.reads.length, 1);
 });
 
-test('§8 reads are bounded, and a follower without a leader says so', () => {
+test('§8 pending reads are limited, and a follower reports when it has no leader', () => {
   const follower = new SingleMember(bare);
   assert.equal(follower.raft.readIndex('a'), 'no-leader');
   const leader = new SingleMember({ ...bare, readsPendingMax: 2 }).elected();
@@ -321,7 +325,7 @@ test('§8 reads are bounded, and a follower without a leader says so', () => {
   assert.deepEqual(outcomes, ['accepted', 'accepted', 'too-many-pending']);
 });
 
-test('§8 with lease reads a leader answers at once, and refuses to forget', () => {
+test('§8 with lease reads, a leader responds immediately and forgetLeader has no effect', () => {
   const lone = new SingleMember({ readOnly: 'lease' }).elected();
   lone.settle();
   lone.acknowledge('2', 1);
@@ -336,11 +340,11 @@ test('§8 with lease reads a leader answers at once, and refuses to forget', () 
 
 // start-up
 
-test('RAFT-5 a stored commit beyond the stored log is refused', () => {
+test('RAFT-5 a stored commit beyond the stored log is rejected', () => {
   assert.throws(() => new SingleMember({ logTerms: [1], hardState: { commit: 2 } }), /RAFT-5/);
 });
 
-test('a torn write that left entries without their term is taken as not having voted in it', () => {
+test('if a torn write left entries without their term, the member has not voted in that term', () => {
   const lone = new SingleMember({ logTerms: [1, 3], hardState: { term: 2, vote: '2' } });
   assert.deepEqual([lone.raft.status().term, lone.raft.status().vote], [3, undefined]);
 });

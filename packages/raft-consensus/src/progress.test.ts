@@ -4,7 +4,7 @@ import { Inflights, Progress } from './progress.ts';
 
 const limits = { messagesMax: 3, bytesMax: 100 };
 
-test('RAFT-11 a window is full by messages or by bytes, and a full one takes no more', () => {
+test('RAFT-11 the window is limited by messages and by bytes, and accepts nothing when full', () => {
   const byCount = new Inflights(limits);
   for (const index of [1, 2, 3]) byCount.add(index, 1);
   assert.ok(byCount.isFull());
@@ -18,7 +18,7 @@ test('RAFT-11 a window is full by messages or by bytes, and a full one takes no 
   assert.ok(!byBytes.isFull());
 });
 
-test('a long stream through the window keeps its count', () => {
+test("the window's counts stay correct over a long stream of appends", () => {
   const window = new Inflights(limits);
   for (let index = 1; index <= 1000; index++) {
     window.add(index, 10);
@@ -37,7 +37,7 @@ test('a probing member is sent one append at a time', () => {
   assert.equal(progress.next, 8);
 });
 
-test('a replicating member is sent ahead of its answers until the window is full', () => {
+test('a replicating member is sent appends without waiting for responses, until the window is full', () => {
   const progress = new Progress(4, 5, limits);
   progress.becomeReplicate();
   for (let i = 0; i < 3; i++) {
@@ -51,21 +51,35 @@ test('a replicating member is sent ahead of its answers until the window is full
 const retreats: [string, () => Progress, number, number, boolean, number][] = [
   ['a probe goes back to the hint', () => new Progress(2, 10, limits), 9, 5, true, 6],
   ['a probe never goes below match', () => new Progress(4, 10, limits), 9, 1, true, 5],
-  ['an answer to an earlier probe is void', () => new Progress(2, 10, limits), 7, 5, false, 10],
-  ['a hint beyond the refusal does not go forward', () => new Progress(0, 5, limits), 4, 9, true, 4],
-  ['a stream goes back to match', () => streaming(3, 9), 6, 5, true, 4],
-  ['a stream ignores refusals of what has matched since', () => streaming(6, 9), 6, 5, false, 9],
+  ['a response to an earlier probe is ignored', () => new Progress(2, 10, limits), 7, 5, false, 10],
+  [
+    'a hint beyond the rejected index does not advance the probe',
+    () => new Progress(0, 5, limits),
+    4,
+    9,
+    true,
+    4,
+  ],
+  ['replication falls back to match', () => streaming(3, 9), 6, 5, true, 4],
+  [
+    'replication ignores rejections of entries that have matched since',
+    () => streaming(6, 9),
+    6,
+    5,
+    false,
+    9,
+  ],
 ];
 
 for (const [name, make, rejected, hint, wantNews, wantNext] of retreats) {
-  test(`retreat: ${name}`, () => {
+  test(`after a rejection: ${name}`, () => {
     const progress = make();
     assert.equal(progress.decreaseNext(rejected, hint), wantNews);
     assert.equal(progress.next, wantNext);
   });
 }
 
-test('after a delivered snapshot probing goes on behind it, after a lost one where it was', () => {
+test('probing resumes after a delivered snapshot, or at the old position after a lost one', () => {
   const delivered = new Progress(2, 3, limits);
   delivered.becomeSnapshot(20);
   assert.ok(delivered.isPaused());

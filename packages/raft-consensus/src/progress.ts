@@ -1,9 +1,8 @@
 /**
- * The leader's knowledge of one member, and how it may send entries to it.
- *
- *   probe one append at a time, until the last matching entry is found
- *   replicate a stream of appends, `next` running ahead of what is acknowledged
- *   snapshot nothing, until the snapshot has arrived
+ * What the leader knows about one member. The state determines what it sends:
+ * - `probe`: one append at a time, until the last matching entry is found
+ * - `replicate`: a stream of appends, with `next` ahead of what is acknowledged
+ * - `snapshot`: nothing, until the snapshot has arrived
  */
 import { assert } from './assert.ts';
 import type { ProgressState, ProgressStatus } from './types.ts';
@@ -13,10 +12,7 @@ export interface InflightLimits {
   readonly bytesMax: number;
 }
 
-/**
- * The appends under way to a replicating member, oldest first: a queue in an array, with the taken part cut
- * off now and then.
- */
+/** The in-flight appends to a replicating member, oldest first. The queue is an array whose consumed prefix is dropped periodically. */
 export class Inflights {
   readonly #limits: InflightLimits;
   #queue: { lastIndex: number; bytes: number }[] = [];
@@ -31,7 +27,7 @@ export class Inflights {
     return this.#queue.length - this.#head;
   }
 
-  /** The last append may have gone over the bytes limit: it is checked before sending, not split. */
+  /** The last append may exceed the byte limit, because the limit is checked before sending and appends are not split. */
   isFull(): boolean {
     return this.count >= this.#limits.messagesMax || this.#bytes >= this.#limits.bytesMax;
   }
@@ -64,7 +60,7 @@ export class Inflights {
 
 export class Progress {
   state: ProgressState = 'probe';
-  /** The last entry known to be durable there and equal to ours. */
+  /** The last entry known to be durable on that member and to match the leader's. */
   match: number;
   /** The next entry to send. */
   next: number;
@@ -72,14 +68,14 @@ export class Progress {
   sentCommit = 0;
   /** The last read-index round it confirmed. */
   ackedRound = 0;
-  /** The snapshot's index while one is under way. */
+  /** The snapshot's index while one is in progress. */
   pendingSnapshot = 0;
   isRecentlyActive = false;
   /** True if an append was sent since the last heartbeat was due: the member then needs no heartbeat. */
   wasSentAppend = false;
   isLearner = false;
   readonly inflights: Inflights;
-  /** No more appends until it answers an append or a heartbeat. */
+  /** If true, no appends are sent until the member responds to an append or a heartbeat. */
   #isFlowPaused = false;
 
   constructor(match: number, next: number, limits: InflightLimits) {
@@ -93,7 +89,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot that arrived, the entries it holds need no probing.
+    // After a snapshot has been delivered, the entries that it covers need no probing.
     this.next = this.state === 'snapshot' ? Math.max(this.match, this.pendingSnapshot) + 1 : this.match + 1;
     this.#enter('probe');
     this.sentCommit = Math.min(this.sentCommit, this.next - 1);
@@ -141,8 +137,7 @@ export class Progress {
   }
 
   /**
-   * Notes that the append after `rejected` did not match; `hint` is where the logs may match. Returns false if the
-   * answer is outdated.
+   * Notes that the append after `rejected` did not match; `hint` is where the logs may match. Returns false if the response is outdated.
    */
   decreaseNext(rejected: number, hint: number): boolean {
     if (this.state === 'replicate') {

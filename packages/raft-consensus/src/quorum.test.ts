@@ -20,7 +20,7 @@ function naiveIndex(conf: { voters: string[]; votersOutgoing: string[] }, at: Ma
   return 0;
 }
 
-/** Won if it is won however the silent ones vote, lost if it is lost however they vote. */
+/** The result is only final if it is the same however the remaining voters vote. */
 function naiveVote(
   conf: { voters: string[]; votersOutgoing: string[] },
   votes: Map<string, boolean>,
@@ -33,7 +33,7 @@ function naiveVote(
   return wins(true) ? 'pending' : 'lost';
 }
 
-test('the quorum index is the greatest that a majority of each half has reached', () => {
+test('the quorum index is the highest index that a majority of each half has reached', () => {
   fc.assert(
     fc.property(halves, fc.array(fc.nat(20), { minLength: 7, maxLength: 7 }), (conf, indexes) => {
       const at = new Map(IDS.map((id, i) => [id, indexes[i] ?? 0]));
@@ -46,7 +46,7 @@ test('the quorum index is the greatest that a majority of each half has reached'
   );
 });
 
-test('a vote is won or lost exactly when the silent voters cannot change it any more', () => {
+test('a vote is decided exactly when the remaining voters can no longer change the result', () => {
   const vote = fc.option(fc.boolean(), { nil: undefined });
   fc.assert(
     fc.property(halves, fc.array(vote, { minLength: 7, maxLength: 7 }), (conf, answers) => {

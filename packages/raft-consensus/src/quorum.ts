@@ -1,11 +1,14 @@
-/** Majority arithmetic. A joint configuration decides only where both of its halves do (Raft §6); the outgoing half is empty otherwise. */
+/**
+ * Quorum calculations. In a joint configuration, a decision needs a majority of both halves (Raft §6). Otherwise the outgoing half is
+ * empty.
+ */
 import type { ConfState, NodeId } from './types.ts';
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 
 type Halves = Pick<ConfState, 'voters' | 'votersOutgoing'>;
 
-/** The greatest index that a quorum has reached, `reached(id)` being what each voter has. */
+/** The highest index that a quorum has reached. `reached(id)` returns the index of each voter. */
 export function quorumIndex(conf: Halves, reached: (id: NodeId) => number): number {
   const incoming = majorityIndex(conf.voters, reached);
   if (conf.votersOutgoing.length === 0) return incoming;

@@ -1,6 +1,6 @@
 /**
- * The interface of the core: what the driver calls, the rule of terms (Raft §5.1), and which role handles which
- * message. No method does I/O; their effects are in the next `ready()`.
+ * The core's public interface. It checks terms (Raft §5.1) and dispatches messages by role. No method does I/O; their effects are returned
+ * by the next `ready()`.
  */
 import { assert } from './assert.ts';
 import { stepCandidate } from './candidate.ts';
@@ -41,10 +41,7 @@ export class Raft {
   readonly #core: Core;
   readonly #readies: Readies;
 
-  /**
-   * Throws `RangeError` for options that cannot work, `RaftInvariantError` for a stored state that breaks an
-   * invariant.
-   */
+  /** Throws `RangeError` for invalid options, and `RaftInvariantError` if the stored state violates an invariant. */
   constructor(options: RaftOptions, initial: InitialState, random: Random) {
     this.#core = new Core(raftConfig(options), initial, random);
     this.#readies = new Readies(this.#core, initial.hardState);
@@ -63,7 +60,7 @@ export class Raft {
     return this.#core.term;
   }
 
-  /** Undefined: none known. */
+  /** Undefined if no leader is known. */
   get leader(): NodeId | undefined {
     return this.#core.leader;
   }
@@ -72,17 +69,17 @@ export class Raft {
     return this.#core.conf;
   }
 
-  /** One unit of logical time. */
+  /** Advances logical time by one unit. */
   tick(): void {
     if (this.#core.role === 'leader') tickLeader(this.#core);
     else tickElection(this.#core);
   }
 
-  /** A message from another member, in whatever order and number it arrives. Not for this node = ignored. */
+  /** Handles a message from another member. Messages may be reordered or duplicated, and those for other nodes are ignored. */
   step(message: Message): void {
     const core = this.#core;
     if (message.to !== core.id) return;
-    // Forwarded requests have no term: they are as good in a later one.
+    // Forwarded requests have no term, because they stay valid in later terms.
     if (message.term !== 0) {
       if (message.term > core.term && !acceptsLaterTerm(core, message)) return;
       if (message.term < core.term) return answerStale(core, message);
@@ -98,26 +95,25 @@ export class Raft {
     return propose(this.#core, 'normal', data);
   }
 
-  /** One at a time: the next is taken when this one is applied. */
+  /** Only one change may be pending. The next one is accepted once this one is applied. */
   proposeConfChange(change: ConfChange): ProposalOutcome {
     return propose(this.#core, 'conf-change', encodeConfChange(change));
   }
 
   /**
-   * To be called for each committed `conf-change` entry, before `advance` of its Ready; returns the
-   * configuration now in force. An application that decides against a committed change leaves the call out
-   * (on every member alike).
+   * Call this for each committed `conf-change` entry, before advancing its Ready. Returns the new configuration. An application can reject
+   * a committed change by skipping the call, provided that all members do the same.
    */
   applyConfChange(entry: Entry): ConfState {
     const core = this.#core;
-    // A snapshot that arrived while this entry was being applied has brought its configuration along.
+    // A snapshot that arrived while this entry was being applied already contains a newer configuration.
     if (entry.index <= core.log.snapshotIndex) return core.conf;
     core.conf = nextConf(core.conf, decodeConfChange(entry.data));
     if (core.role === 'leader') confChanged(core);
     return core.conf;
   }
 
-  /** Asks at which index this node may read; answered by a `ReadState` with the same context. */
+  /** Requests the index at which this node may read. The result is a `ReadState` with the same context. */
   readIndex(context: ReadContext): ReadOutcome {
     const core = this.#core;
     if (core.role === 'leader') return readAsLeader(core, context);
@@ -126,12 +122,12 @@ export class Raft {
     return 'accepted';
   }
 
-  /** Campaign now, without waiting for the election timeout. */
+  /** Campaigns now, without waiting for the election timeout. */
   campaign(): void {
     tryCampaign(this.#core, this.#core.config.preVote ? 'pre-vote' : 'election');
   }
 
-  /** Asks the leader (from any member) to hand over to `to`; given up after an election timeout. */
+  /** Asks the leader to transfer leadership to `to`. Works on any member. The transfer is aborted after an election timeout. */
   transferLeadership(to: NodeId): void {
     const core = this.#core;
     if (core.role === 'leader') return startTransfer(core, to);
@@ -140,21 +136,21 @@ export class Raft {
   }
 
   /**
-   * For a follower whose leader is known to be gone (its connection was reset): it stops waiting for it, and may grant (pre-)votes at once.
-   * Its term and vote stay. Without effect where reads trust the lease.
+   * Tells a follower that its leader is gone, for example because its connection was reset. The follower can then grant votes and pre-votes
+   * immediately. Its term and vote do not change. Has no effect with lease reads.
    */
   forgetLeader(): void {
     const core = this.#core;
     if (core.role === 'follower' && core.config.readOnly !== 'lease') core.leader = undefined;
   }
 
-  /** The last messages to `id` were probably lost: probe before streaming again. */
+  /** Reports that recent messages to `id` were probably lost, so that the leader probes before it streams again. */
   reportUnreachable(id: NodeId): void {
     const progress = this.#core.leading?.progress.get(id);
     if (progress?.state === 'replicate' && id !== this.id) progress.becomeProbe();
   }
 
-  /** The snapshot for `id` was delivered (`ok`), or was not. */
+  /** Reports whether the snapshot for `id` was delivered. */
   reportSnapshot(id: NodeId, ok: boolean): void {
     const progress = this.#core.leading?.progress.get(id);
     if (progress?.state !== 'snapshot') return;
@@ -177,27 +173,27 @@ export class Raft {
     return this.#readies.hasReady();
   }
 
-  /** The effects wanted since the last call; undefined when there are none. */
+  /** Returns the work that the driver must do since the last call, or undefined if there is none. */
   ready(): Ready | undefined {
     return this.#readies.take();
   }
 
-  /** This Ready's write is durable. Optional: `advance` implies it. */
+  /** Reports that this Ready's write is durable. Calling it is optional, because `advance` implies it. */
   persisted(ready: Ready): void {
     this.#readies.persisted(ready);
   }
 
-  /** This Ready is persisted, sent and applied. */
+  /** Reports that this Ready has been persisted, sent and applied. */
   advance(ready: Ready): void {
     this.#readies.advance(ready);
   }
 
-  /** The term of a log entry; undefined where the log does not reach (compacted, or not there yet). */
+  /** The term of an entry; undefined if it is compacted or does not exist yet. */
   termAt(index: number): number | undefined {
     return this.#core.log.termAt(index);
   }
 
-  /** The newest entries of the log, the last of them last, as far as they are in memory. */
+  /** The newest entries that are in memory, oldest first. */
   lastEntries(count: number): Entry[] {
     const { log } = this.#core;
     return log.lastIndex < log.firstIndex
@@ -229,16 +225,15 @@ export class Raft {
 }
 
 /**
- * A later term makes a follower of anyone (Raft §5.1), except that pre-votes change nothing, and that the
- * lease protects the leader.
+ * A message from a later term turns any member into a follower (Raft §5.1). The exceptions are pre-votes, and vote requests within the
+ * leader's lease.
  */
 function acceptsLaterTerm(core: Core, message: Message): boolean {
   switch (message.type) {
     case 'pre-vote':
       return !refusesWithinLease(core, message);
     case 'pre-vote-response':
-      // A grant carries the term that was asked for, which no member has entered yet. A refusal carries the later
-      // term of the voter.
+      // A grant carries the requested term, which no member has entered yet. A rejection carries the voter's later term.
       if (!message.granted) core.becomeFollower(message.term, undefined);
       return true;
     case 'vote':
@@ -258,14 +253,11 @@ function acceptsLaterTerm(core: Core, message: Message): boolean {
   }
 }
 
-/**
- * Messages of earlier terms do not count. Some are answered all the same, because their sender could not catch up
- * without learning of the present term.
- */
+/** Messages from earlier terms are ignored. Some still get a response, because the sender has to learn the current term to catch up. */
 function answerStale(core: Core, message: Message): void {
   if (message.type === 'append' || message.type === 'heartbeat') {
-    // With the lease or the pre-vote on, this member's campaigns do not reach a leader of a lower term. This answer
-    // does, and the leader steps down.
+    // With check-quorum or pre-vote, this member's campaigns do not affect a leader in a lower term. This response makes that leader step
+    // down.
     if (!core.config.checkQuorum && !core.config.preVote) return;
     acknowledge(core, message, 0);
   }

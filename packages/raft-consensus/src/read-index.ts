@@ -1,10 +1,9 @@
 /**
- * Linearizable reads without log entries (thesis §6.4): a read may see whatever is committed once a quorum
- * has confirmed, after the read arrived, that this leader still leads.
+ * Linearizable reads without log entries (thesis §6.4): a read may see whatever is committed once a quorum has confirmed, after the read
+ * arrived, that this leader is still the leader.
  *
- * Reads gather until the next Ready; then one numbered round of heartbeats serves them all. Rounds are
- * numbered rather than named by the reads, so that a delayed answer to an old heartbeat can never confirm a
- * younger read (RAFT-9).
+ * Reads are collected until the next Ready, and one round of heartbeats then confirms them all. Rounds are numbered, so that a delayed
+ * response to an old heartbeat can never confirm a newer read (RAFT-9).
  */
 import type { NodeId, ReadContext } from './types.ts';
 
@@ -21,7 +20,7 @@ export interface ReadBatch {
 }
 
 export class ReadRounds {
-  /** The last round begun; heartbeats carry it. */
+  /** The latest round, whose number heartbeats carry. */
   round = 0;
   #waiting: ReadRequest[] = [];
   #open: ReadBatch[] = [];
@@ -32,7 +31,7 @@ export class ReadRounds {
     this.#pendingMax = pendingMax;
   }
 
-  /** False when too many wait already. */
+  /** Returns false if too many reads are already pending. */
   add(request: ReadRequest): boolean {
     if (this.#pendingCount >= this.#pendingMax) return false;
     this.#pendingCount++;

@@ -1,6 +1,6 @@
 /**
- * Gathers effects into Readies and takes the driver's acknowledgements in order (RAFT-12). Several Readies may be
- * under way at once; `Ready` describes the driver's part.
+ * Collects effects into Readies, and processes the driver's acknowledgements in order (RAFT-12). Several Readies may be outstanding at
+ * once. See `Ready` for what the driver must do.
  */
 import { assert } from './assert.ts';
 import type { Core } from './core.ts';
@@ -24,7 +24,7 @@ export class Readies {
   readonly #core: Core;
   #hardState: HardState;
   #softState: SoftState;
-  /** In the order they were handed out; `#written` of them are persisted. */
+  /** In the order in which they were returned. The first `#written` of them are persisted. */
   readonly #outstanding: Outstanding[] = [];
   #writtenCount = 0;
 

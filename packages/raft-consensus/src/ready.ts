@@ -2,19 +2,19 @@ import type { Message } from './messages.ts';
 import type { Entry, HardState, ReadState, Snapshot, SoftState } from './types.ts';
 
 /**
- * The effects wanted since the last `ready()`. What a driver does with it, in this order:
+ * The work that has accumulated since the last `ready()`. The driver must handle it in this order:
  *
- *   1. send `messages` (at once; a driver that sends them later is slower, not wrong);
- *   2. persist `snapshot` if any, then `entries` (cutting the stored log off at the first of them), then `hardState`; with a sync to disk
- *      when `mustSync`;
- *   3. `raft.persisted(ready)` (optional: `advance` does it too), then send `messagesAfterWrite`;
- *   4. restore `snapshot` if any, apply `committed` in order, serve `reads`;
- *   5. `raft.advance(ready)`.
+ * 1. Send `messages`. Sending them later is slower, but still correct.
+ * 2. Persist `snapshot` if there is one, then `entries` (truncating the stored log at the first of them), then `hardState`.
+ *    Sync to disk if `mustSync` is true.
+ * 3. Call `raft.persisted(ready)` (optional, because `advance` does it too), then send `messagesAfterWrite`.
+ * 4. Restore `snapshot` if there is one, apply `committed` in order, and serve `reads`.
+ * 5. Call `raft.advance(ready)`.
  *
- * Several may be under way: `ready()` may be called again before the earlier one was advanced (so that appends leave for the followers
- * while a write is in flight), but writes, applies, `persisted` and `advance` keep the order of the Readies, and `messagesAfterWrite` waits
- * for the writes of all earlier ones too. What is `committed` may be applied before the write of its own Ready, if it is in the stored log
- * already; a configuration change only when all Readies before are advanced.
+ * `ready()` may be called again before an earlier Ready is advanced, so that appends are sent to followers while a write is in flight.
+ * Writes, applies, `persisted` and `advance` must keep the order of the Readies, and `messagesAfterWrite` must also wait for all earlier
+ * writes. A committed entry may be applied before its own Ready is written if it is already in the stored log. A configuration change may
+ * only be applied once all earlier Readies are advanced.
  */
 export interface Ready {
   /** The write of step 2 must be durable before step 3. False when only `hardState.commit` moved. */
@@ -22,16 +22,13 @@ export interface Ready {
   readonly softState: SoftState | undefined;
   readonly hardState: HardState | undefined;
   readonly snapshot: Snapshot | undefined;
-  /** To the write-ahead log; consecutive; replaces whatever is stored at the first one's index and beyond. */
+  /** Consecutive entries for the write-ahead log. They replace any stored entries from the first one's index on. */
   readonly entries: readonly Entry[];
-  /** Leaders' appends, heartbeats, forwarded requests: nothing in them promises what is not yet on disk. */
+  /** Appends, heartbeats and forwarded requests. None of them depends on state that is not on disk yet. */
   readonly messages: readonly Message[];
-  /**
-   * Votes, vote requests and append acknowledgements: promises that the write of this Ready (and earlier
-   * ones) keeps.
-   */
+  /** Votes, vote requests and append acknowledgements. They depend on the writes of this Ready and all earlier ones. */
   readonly messagesAfterWrite: readonly Message[];
-  /** To the state machine, in order, each exactly once for each `Raft` object. */
+  /** Entries to apply to the state machine, in order. Each is returned exactly once per `Raft` object. */
   readonly committed: readonly Entry[];
   readonly reads: readonly ReadState[];
 }

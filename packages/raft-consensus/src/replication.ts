@@ -17,7 +17,7 @@ export function sendAppends(core: Core, to: NodeId, progress: Progress): void {
   sendCommit(core, to, progress);
 }
 
-/** One append, or the beginning of a snapshot. False when nothing was sent. */
+/** Sends one append, or starts a snapshot. Returns false if nothing was sent. */
 export function sendAppend(core: Core, to: NodeId, progress: Progress, evenIfEmpty: boolean): boolean {
   if (progress.isPaused()) return false;
   const { log } = core;
@@ -40,8 +40,8 @@ export function sendAppend(core: Core, to: NodeId, progress: Progress, evenIfEmp
 }
 
 /**
- * Sends only the index of entries that the member has acknowledged. The message then needs no answer, which saves two
- * messages for each write in a cluster of three.
+ * Sends a commit index that only covers entries that the member has acknowledged. The message then needs no response, which saves two
+ * messages per write in a three-member cluster.
  */
 function sendCommit(core: Core, to: NodeId, progress: Progress): void {
   const commit = Math.min(core.log.commit, progress.match);
@@ -68,10 +68,7 @@ function bytesOf(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/**
- * The driver sends the state, which it has, because it is applied. A member that does not answer gets none, because a
- * snapshot is costly.
- */
+/** Asks the driver to send the applied state. Snapshots are expensive, so an unresponsive member gets none. */
 function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
   const { log } = core;
   const index = log.applied;
@@ -85,8 +82,8 @@ function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
 }
 
 /**
- * Heartbeats name only commits the member is known to have; they carry the current read-index round, which
- * also repeats lost ones.
+ * A heartbeat's commit index only covers entries that the member is known to have. Heartbeats also carry the current read round, which
+ * repeats any lost one.
  */
 export function broadcastHeartbeat(core: Core, leading: Leadership): void {
   for (const [to, progress] of leading.progress) sendHeartbeat(core, leading, to, progress);
@@ -100,10 +97,7 @@ function sendHeartbeat(core: Core, leading: Leadership, to: NodeId, progress: Pr
   progress.sentCommit = Math.max(progress.sentCommit, commit);
 }
 
-/**
- * Keeps a `Progress` for each member of the present configuration. New members begin at `next`, removed ones are
- * dropped.
- */
+/** Keeps a `Progress` for each member of the current configuration. New members begin at `next`, removed ones are dropped. */
 export function trackMembers(core: Core, leading: Leadership, next: number, isActive: boolean): void {
   const members = new Set(membersOf(core.conf)).add(core.id);
   for (const id of members) {

@@ -1,7 +1,4 @@
-/**
- * Random networks. One seed again: `RAFT_SEED=17 node --test packages/raft-
- * consensus/src/simulation.test.ts`.
- */
+/** Simulates random networks. To replay one seed, set `RAFT_SEED=17`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Simulation } from './testing/simulation.ts';
@@ -15,7 +12,7 @@ const count = asked === undefined ? Number(process.env.RAFT_SEEDS ?? SEEDS) : 1;
 
 const held = 'RAFT-1 RAFT-2 RAFT-3 RAFT-5 RAFT-6 RAFT-7 RAFT-9 RAFT-13 RAFT-15 RAFT-16 RAFT-17 hold';
 
-test(`${held} in bad networks, and healthy ones converge`, () => {
+test(`${held} on faulty networks, and the cluster converges once the network heals`, () => {
   let applied = 0;
   for (let seed = first; seed < first + count; seed++) {
     const simulation = new Simulation(seed);

@@ -1,21 +1,18 @@
 /**
- * The nouns of the core: entries, hard state and snapshots. Terms and indexes are safe integers ≥ 0; 0 means "none". Node ids are
- * strings of the application's choosing.
+ * The core's basic types: entries, hard state and snapshots. Terms and indexes are safe integers ≥ 0; 0 means "none". Node ids are strings
+ * of the application's choosing.
  */
 
 export type NodeId = string;
 
-/** Connects an answered read with its request; unique among the open reads of the member that asks. */
+/** Matches a read result to its request. Must be unique among the requesting member's pending reads. */
 export type ReadContext = string;
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 export type EntryType = 'normal' | 'conf-change';
 
-/**
- * One slot of the replicated log. A new leader's first entry is `normal` with empty data: apply it as
- * nothing.
- */
+/** One entry of the replicated log. A new leader's first entry is `normal` with empty data, and must be applied as a no-op. */
 export interface Entry {
   readonly term: number;
   readonly index: number;
@@ -23,7 +20,7 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** The state that a node needs after a crash. On disk `commit` may be outdated: it is a hint, not a promise. */
+/** The state that a node needs after a crash. The `commit` on disk is only a hint, and may be outdated. */
 export interface HardState {
   readonly term: number;
   readonly vote: NodeId | undefined;
@@ -39,9 +36,9 @@ export interface SoftState {
 }
 
 /**
- * The members of the cluster. `votersOutgoing` is only filled in a joint configuration (Raft §6): then every decision
- * needs a majority of `voters` and a majority of `votersOutgoing`. `learnersNext` are outgoing voters that become
- * learners when the joint configuration is left; with `autoLeave` the leader leaves it by itself.
+ * The members of the cluster. `votersOutgoing` is only filled in a joint configuration (Raft §6): then every decision needs a majority of
+ * `voters` and a majority of `votersOutgoing`. `learnersNext` are outgoing voters that become learners when the joint configuration is
+ * left; with `autoLeave` the leader leaves it automatically.
  */
 export interface ConfState {
   readonly voters: readonly NodeId[];
@@ -77,14 +74,14 @@ export interface ReadState {
 
 /**
  * - `accepted`: in the leader's log (not yet committed; it may still be lost with the leader)
- * - `forwarded`: sent to the leader, fate unknown
+ * - `forwarded`: sent to the leader, with an unknown outcome
  * - `no-leader`: no leader is known to forward it to
  * - `not-leader`: this node is not the leader and forwarding is off
- * - `transferring`: the leader is handing over and takes nothing new
+ * - `transferring`: the leader is transferring leadership and accepts no proposals
  * - `too-large`: beyond `entryBytesMax`
  * - `too-many-uncommitted`: beyond `uncommittedBytesMax`; try again when something has been committed
  * - `conf-change-pending`: an earlier configuration change (or a new leader's inherited tail) is not applied yet
- * - `conf-change-refused`: the change does not fit the configuration, see `nextConf`
+ * - `conf-change-refused`: the change is invalid for the configuration, see `nextConf`
  */
 export type ProposalOutcome =
   | 'accepted'
@@ -97,9 +94,7 @@ export type ProposalOutcome =
   | 'conf-change-pending'
   | 'conf-change-refused';
 
-/**
- * A read that was `accepted` is answered by a `ReadState`, or never (leader lost, message lost): ask again.
- */
+/** An `accepted` read gets a `ReadState`, unless the leader or a message is lost. In that case, the caller must retry. */
 export type ReadOutcome = 'accepted' | 'no-leader' | 'too-many-pending';
 
 /**
@@ -157,7 +152,7 @@ export interface InitialState {
 
 export const emptyLog: InitialState['log'] = { snapshotIndex: 0, snapshotTerm: 0, entries: [] };
 
-/** The only source of chance in the core: it spreads election timeouts. */
+/** The core's only source of randomness, used for election timeouts. */
 export interface Random {
   /** Uniform integer in [0, below). */
   int(below: number): number;

@@ -62,8 +62,8 @@ function accepted(url: string, tls: ClientTls): Promise<void> {
   });
 }
 
-suite('certificates of a client that change', () => {
-  test('are used from the next connection on, by channels and by streams', async () => {
+suite('client certificate rotation', () => {
+  test('channels and streams use the new certificate from the next connection on', async () => {
     const [before, after] = [await sideOf('before'), await sideOf('after')];
     let now = before;
     const tls: ClientTls = { ...before.client, current: () => now.client };
@@ -91,7 +91,7 @@ suite('certificates of a client that change', () => {
     }
   });
 
-  test('of a server that made its own need not be verified, where that is said', async () => {
+  test('skipVerify accepts a self-signed server certificate', async () => {
     const [own, other] = [await sideOf('own'), await sideOf('other')];
     const { server, port } = await serve({ cert: own.server.cert, key: own.server.key }, 0);
     const url = `https://127.0.0.1:${port}`;

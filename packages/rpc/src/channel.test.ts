@@ -28,7 +28,7 @@ function channelTo(t: TestContext, url: string, keepaliveTimeMs = 0): Channel {
   return channel;
 }
 
-/** Passes connections on to a port, until it is told to drop them or to let them hang. */
+/** Forwards connections to a port, until it is told to drop or stall them. */
 async function relayTo(t: TestContext, port: number) {
   const sockets: Socket[] = [];
   const relay = createServer((near) => {
@@ -43,7 +43,7 @@ async function relayTo(t: TestContext, port: number) {
   return { url, drop, hang: () => sockets.forEach((socket) => socket.unpipe()) };
 }
 
-/** Checks the code of a failure, and whether it promises that no server has received the call. */
+/** Checks the code of a failure, and whether it guarantees that no server has received the call. */
 function failure(code: number, isUnsent: boolean) {
   return (error: unknown) => {
     assert.ok(error instanceof RpcError);
@@ -52,7 +52,7 @@ function failure(code: number, isUnsent: boolean) {
   };
 }
 
-test('a channel calls a server of grpc-js, on a Unix socket', async (t) => {
+test('a channel calls a grpc-js server over a Unix socket', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-rpc-'));
   const url = `unix://${join(folder, 'socket')}`;
   const server = new grpc.Server();
@@ -80,7 +80,7 @@ test('a channel calls a server of grpc-js, on a Unix socket', async (t) => {
   assert.deepEqual(await stream.map(({ ID }: { ID: number }) => ID).toArray(), ids);
 });
 
-test('a client of grpc-js calls the server', async (t) => {
+test('a grpc-js client calls the server', async (t) => {
   const { port } = await ownServer(t);
   const Kv = grpc.makeGenericClientConstructor(kv, 'KV');
   const client = new Kv(`127.0.0.1:${port}`, grpc.credentials.createInsecure(), {
@@ -95,7 +95,7 @@ test('a client of grpc-js calls the server', async (t) => {
   await assert.rejects(ask('DeleteRange'), { code: StatusCode.NOT_FOUND, details: ODD_TEXT });
 });
 
-test('a call to a server that is not there is unsent, and the next one finds the server', async (t) => {
+test('a call to a stopped server fails as unsent, and the next call succeeds once it is running', async (t) => {
   const { server, port } = await ownServer(t);
   await server.stop(0);
   const channel = channelTo(t, `http://127.0.0.1:${port}`);
@@ -130,7 +130,7 @@ test('calls that fail as unsent while the server is starting are not sent when i
   assert.deepEqual(events, []);
 });
 
-test('a deadline that passes before the server has said anything leaves the call unsent', async (t) => {
+test("a call is unsent if its deadline passes before the server's handshake", async (t) => {
   const mute = createServer((socket) => socket.on('error', () => undefined).resume());
   await once(mute.listen(0, '127.0.0.1'), 'listening');
   t.after(() => mute.close());
@@ -141,7 +141,7 @@ test('a deadline that passes before the server has said anything leaves the call
   );
 });
 
-test('a cancelled call and one past its deadline end on the server too', async (t) => {
+test('cancelled and expired calls are aborted on the server too', async (t) => {
   const { port, events } = await ownServer(t);
   const channel = channelTo(t, `http://127.0.0.1:${port}`);
   const stopper = new AbortController();
@@ -171,7 +171,7 @@ for (const fault of ['drop', 'hang'] as const) {
 }
 
 for (const scheme of ['http', 'https']) {
-  test(`closing a channel ends an ${scheme} handshake that hangs, and its calls are unsent`, async (t) => {
+  test(`closing a channel aborts a stalled ${scheme} handshake, and its calls fail as unsent`, async (t) => {
     const mute = createServer((socket) => socket.on('error', () => undefined).resume());
     await once(mute.listen(0, '127.0.0.1'), 'listening');
     t.after(() => mute.close());
@@ -184,7 +184,7 @@ for (const scheme of ['http', 'https']) {
   });
 }
 
-test('after a failure, calls do not wait for a server that accepts and stays silent', async (t) => {
+test('after a failure, calls do not wait for a server that accepts connections but never responds', async (t) => {
   const { server, port } = await ownServer(t);
   await server.stop(0);
   const channel = channelTo(t, `http://127.0.0.1:${port}`);
@@ -199,7 +199,7 @@ test('after a failure, calls do not wait for a server that accepts and stays sil
     );
 });
 
-test('a proxy in the environment is not used', async (t) => {
+test('proxy environment variables are ignored', async (t) => {
   const proxy = createServer((socket) => socket.destroy());
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   t.after(() => proxy.close());
@@ -208,7 +208,7 @@ test('a proxy in the environment is not used', async (t) => {
   await channelTo(t, `http://localhost:${(await ownServer(t)).port}`).unary(kv, 'Range', {});
 });
 
-test('a response of 4 MB needs no further round trips through a slow network', async (t) => {
+test('a 4 MB response needs no extra round trips on a slow network', async (t) => {
   const value = Buffer.alloc(4_000_000, 'large');
   const server = new GrpcServer();
   server.addService(kv, { unary: { Range: () => ({ kvs: [{ value }] }) } });

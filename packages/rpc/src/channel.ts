@@ -6,7 +6,7 @@ import type { ChannelOptions } from './grpc-js-client.ts';
 import type { ServiceDefinition } from './proto.ts';
 import { RpcError, StatusCode, UnsentError } from './status.ts';
 
-/** The headers of a call that are not gRPC's own. */
+/** A call's custom headers. */
 export type Metadata = Readonly<Record<string, string>>;
 
 export interface UnaryOptions {
@@ -15,11 +15,11 @@ export interface UnaryOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Emits `data` for each answer, and `end` after the last one. If the call fails or is cancelled, `error` comes before that. */
+/** Emits `data` for each response, and `end` after the last one. If the call fails or is cancelled, `error` comes before that. */
 export type AnswerStream<Res> = { read(size?: number): Res | null; cancel(): void } & Readable;
 export type CallStream<Req, Res> = { write(message: Req): boolean } & AnswerStream<Res> & Duplex;
 
-/** The calls to one server. A call makes a new connection if there is none. */
+/** A client for one server. A call opens a new connection if there is none. */
 export class Channel {
   readonly url: string;
   readonly #options: ChannelOptions;
@@ -114,7 +114,7 @@ export class Channel {
     return Object.assign(messages, { cancel: () => cancelCall(call) });
   }
 
-  /** Uses a bidirectional stream as a call: sends one request and resolves to the first answer. */
+  /** Uses a bidirectional stream as a call: sends one request and resolves to the first response. */
   exchange<Res>(
     service: ServiceDefinition,
     rpc: string,
@@ -128,11 +128,11 @@ export class Channel {
         stream.cancel();
       });
       stream.on('error', reject);
-      stream.on('end', () => reject(new RpcError(StatusCode.UNAVAILABLE, 'stream ended without an answer')));
+      stream.on('end', () => reject(new RpcError(StatusCode.UNAVAILABLE, 'stream ended without a response')));
     });
   }
 
-  /** True while connected. A call made at another time waits until the connection is there or has failed. */
+  /** True while connected. Otherwise, a call waits until the connection is established or fails. */
   get isReady(): boolean {
     return this.#connection?.isReady === true;
   }

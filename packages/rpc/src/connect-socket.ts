@@ -43,7 +43,7 @@ function hostOf(url: string): string {
   return new URL(url).hostname.replace(/^\[(.*)\]$/, '$1');
 }
 
-/** Reading certificates and keys costs more than an attempt to reach a server that is not there yet. */
+/** Cached, because parsing certificates and keys costs more than a failed connection attempt. */
 const contextOf = oncePer((tls: ClientTls) =>
   nodeTls.createSecureContext({ ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) }),
 );

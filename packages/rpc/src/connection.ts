@@ -3,7 +3,7 @@ import { type ChannelOptions, grpcJsClient } from './grpc-js-client.ts';
 import { RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
 
 const CONNECT_TIMEOUT_MS = 20_000;
-/** Calls wait no longer than this for a server that was unreachable the last time. The attempt continues without them. */
+/** The maximum time that calls wait for a server that was unreachable on the last attempt. The attempt continues without them. */
 const RETRY_WAIT_MS = 250;
 
 /** How grpc-js reports a call that came too late for a connection that the server is closing. */
@@ -11,14 +11,14 @@ export const REFUSED = 'Stream refused by server';
 const CLOSED = 'Channel closed before call started';
 
 /**
- * A client of grpc-js that is used for one attempt to connect. Left to reconnect by itself, it would reject calls during its backoff,
- * even if the server is back, and its errors would not tell whether a call has been sent.
+ * A grpc-js client that is used for only one connection attempt. If it reconnected by itself, it would reject calls during its backoff even
+ * when the server is back, and its errors would not say whether a call was sent.
  */
 export class Connection {
   readonly client: Client;
   /** Why the server is unreachable; undefined if it was reached, or while that is unknown. */
   failure: string | undefined;
-  /** True if it takes no more calls. */
+  /** True if it accepts no more calls. */
   isOver = false;
   readonly #socket = new AbortController();
   readonly #timers: NodeJS.Timeout[] = [];

@@ -13,7 +13,7 @@ export interface CallInfo {
   readonly clientCertificate: X509Certificate | undefined;
   /** Time on the monotonic clock; undefined if the client set no deadline. */
   readonly deadlineMs: number | undefined;
-  /** Aborted when the client has disconnected or cancelled, or when its deadline is over. The answer is not needed any more then. */
+  /** Aborted when the client disconnects or cancels, or when its deadline passes. The response is then no longer needed. */
   readonly signal: AbortSignal;
   /** Address and port of the other end. */
   readonly peer: string;
@@ -29,7 +29,7 @@ export interface ServerStream<Req, Res> extends CallInfo, AsyncIterable<Req> {
   /** Resolves when no request will follow: the client has half-closed the stream or disconnected. Never rejects. */
   readonly ended: Promise<void>;
   /**
-   * Returns false if the client reads slowly: wait for `drained` then. Has no effect once the client has
+   * Returns false if the client is slow, in which case the caller should wait for `drained`. Has no effect once the client has
    * disconnected.
    */
   write(response: Res): boolean;
@@ -39,7 +39,7 @@ export interface ServerStream<Req, Res> extends CallInfo, AsyncIterable<Req> {
   readonly isOver: boolean;
 }
 
-/** An error that it throws is answered as a status: an `RpcError`, or any error with gRPC's `code` and `details`. */
+/** A thrown error becomes the call's status. It can be an `RpcError`, or any error with gRPC's `code` and `details`. */
 export type UnaryHandler<Req, Res> = (request: Req, call: CallInfo) => Promise<Res> | Res;
 /** The stream ends when the handler returns. An error that it throws becomes the status. */
 export type ServerStreamHandler<Req, Res> = (

@@ -24,7 +24,7 @@ const serverOf = (call: KubeApiHandlers['call']) =>
     watch: (stream) => stream.ended,
   });
 
-/** Returns a function that makes a call to the server and resolves to the text of the answer. */
+/** Returns a function that makes a call to the server and resolves to the text of the response. */
 async function callerOf(t: TestContext, server: GrpcServer) {
   const client = kubeApiClient(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
   t.after(() => {
@@ -36,7 +36,7 @@ async function callerOf(t: TestContext, server: GrpcServer) {
     String((await client.call({ verb: 'get', ...request }, { authorization, timeoutMs })).body);
 }
 
-test('a call carries its fields there and back, and a watch stream both directions', async () => {
+test('a call carries its request and response fields, and a watch streams in both directions', async () => {
   const server = kubeApiServer({
     call: (request, call) =>
       Promise.resolve({
@@ -79,7 +79,7 @@ test('a call carries its fields there and back, and a watch stream both directio
   await server.stop(200);
 });
 
-test('calls overtake each other, fail alone, and keep their own credentials', async (t) => {
+test('calls complete out of order, fail independently, and keep their own credentials', async (t) => {
   const slow = Promise.withResolvers<void>();
   const server = serverOf(async ({ path }, info) => {
     if (path === '/slow') await slow.promise;
@@ -96,7 +96,7 @@ test('calls overtake each other, fail alone, and keep their own credentials', as
   assert.equal(await first, '/slow Bearer a');
 });
 
-test('a body that is too large for the server fails no other call', async (t) => {
+test('an oversized body does not affect other calls', async (t) => {
   const call = await callerOf(
     t,
     serverOf(({ body }) => Promise.resolve(ok(`${body.length}`))),
@@ -107,7 +107,7 @@ test('a body that is too large for the server fails no other call', async (t) =>
   assert.deepEqual((await Promise.all(others)).map(Number), [...others.keys()]);
 });
 
-test('the handler of a call whose time is over is told so', async (t) => {
+test("a call's handler is notified when the deadline passes", async (t) => {
   const told: Promise<unknown>[] = [];
   const server = serverOf(async ({ path }, { signal }) => {
     if (path === '/never') await (told[0] = once(signal, 'abort'));
@@ -121,7 +121,7 @@ test('the handler of a call whose time is over is told so', async (t) => {
   assert.equal((await Promise.all(told)).length, 1);
 });
 
-test('a server that stops answers the calls that it has, and later ones count as not sent', async (t) => {
+test('a stopping server completes its active calls, and later calls fail as unsent', async (t) => {
   const [begun, may] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const server = serverOf(async () => {
     begun.resolve();

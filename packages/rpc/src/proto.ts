@@ -28,7 +28,7 @@ export interface Proto {
   service(name: string): ServiceDefinition;
 }
 
-/** The definitions are the same for all members of a process, and what several files import is loaded once. */
+/** All components of a process share the definitions, so a file that several others import is loaded once. */
 const root = newRoot();
 const loaded = new Map<string, Proto>();
 /** Types whose codecs were already adapted to kubelab's field types. */

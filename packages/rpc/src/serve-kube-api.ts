@@ -18,7 +18,7 @@ export type KubeWatchStream = ServerStream<WatchRequest, Init<WatchResponse>>;
 type CallsStream = ServerStream<CallsRequest, Init<CallsResponse>>;
 
 export interface KubeApiHandlers {
-  /** A request that the API refuses also has a normal response. Only an error thrown here fails the RPC itself. */
+  /** A request that the API rejects still gets a normal response. Only an error thrown here fails the RPC itself. */
   call(request: CallRequest, call: CallInfo): Promise<CallResponse>;
   /** Resolves when the stream is to end. */
   watch(stream: KubeWatchStream): Promise<void>;
@@ -50,8 +50,8 @@ async function serveCalls(stream: CallsStream, handlers: KubeApiHandlers): Promi
       running.get(id)?.gone.abort(new RpcError(StatusCode.CANCELLED, 'cancelled by the client'));
       continue;
     }
-    if (running.has(id)) throw new RpcError(StatusCode.INVALID_ARGUMENT, `call ${id} is under way already`);
-    // A client that does not read its answers gets no further ones.
+    if (running.has(id)) throw new RpcError(StatusCode.INVALID_ARGUMENT, `call ${id} is already in progress`);
+    // A client that does not read its responses gets no further ones.
     await stream.drained();
     if (stream.isOver) return;
     const gone = new AbortController();

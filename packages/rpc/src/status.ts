@@ -23,7 +23,7 @@ export const StatusCode = {
 export type StatusName = keyof typeof StatusCode;
 export type StatusCode = (typeof StatusCode)[StatusName];
 
-/** A gRPC status: what a handler throws to answer with it, and what a failed call rejects with. */
+/** A gRPC status. Handlers throw it to return that status, and failed calls reject with it. */
 export class RpcError extends Error {
   /** gRPC's status code, e.g. 14 for UNAVAILABLE, or an unknown number from the wire. */
   readonly code: number;
@@ -37,7 +37,7 @@ export class RpcError extends Error {
   }
 }
 
-/** The failure of a call that no server has received, so that it may be repeated whatever it does. */
+/** The failure of a call that no server has received, and that is therefore always safe to retry. */
 export class UnsentError extends RpcError {}
 
 /** `isRpcError(err, 'UNAVAILABLE', 'CANCELLED')`; without names, any `RpcError`. */

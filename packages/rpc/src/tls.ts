@@ -8,13 +8,13 @@ export interface ClientTls {
   readonly key?: string | Uint8Array;
   /** The name the server's certificate must carry, where it is not the host of the URL. */
   readonly serverName?: string;
-  /** Accepts any certificate, for servers that have made their own. */
+  /** Accepts any certificate, for servers with self-signed ones. */
   readonly skipVerify?: boolean;
   /** Called before each connection to get the current certificates. Must return the same object as long as they have not changed. */
   readonly current?: () => ClientTls;
 }
 
-/** PEM. With `clientCa`, clients are asked for certificates, which are then verified; `requireClientCert` refuses clients without one. */
+/** PEM. With `clientCa`, clients are asked for certificates, which are then verified; `requireClientCert` rejects clients without one. */
 export interface ServerTls {
   readonly cert: string | Uint8Array;
   readonly key: string | Uint8Array;

@@ -22,7 +22,7 @@ const integers = [
   -(2n ** 63n),
 ];
 for (const lease of integers) {
-  test(`RPC-1 a 64-bit ${lease} comes back as it went, in the one form that is exact`, () => {
+  test(`RPC-1 the 64-bit integer ${lease} survives a round trip, as a number or bigint`, () => {
     assert.equal(put.decode(put.encode({ lease })).lease, lease);
   });
 }
@@ -36,7 +36,7 @@ test('fields that are not on the wire have their zero values', () => {
   assert.equal(put.decode(Buffer.alloc(0)).key.length, 0);
 });
 
-test('bytes are slices of the message', () => {
+test('decoded bytes fields are slices of the message', () => {
   const wire = put.encode({ value: Buffer.from('abc') });
   assert.equal(put.decode(wire).value.buffer, wire.buffer);
 });

@@ -108,8 +108,8 @@ export function acceptWireForm(type: protobuf.Type): void {
 }
 
 /**
- * One message type: `decode` gives every field a value (zero, empty, `null` for an absent message); `encode`
- * takes any part of it.
+ * The codec of one message type. `decode` fills in every field (zero, empty, or `null` for an absent message). In `encode`, all fields are
+ * optional.
  */
 export interface Codec<T> {
   readonly name: string;
@@ -151,10 +151,7 @@ export function codecOf<T>(type: protobuf.Type): Codec<T> {
   };
 }
 
-/**
- * Replaces protobufjs' defaults by ours where they differ: `Long` zeroes by 0, byte arrays by an empty
- * buffer.
- */
+/** Overrides protobufjs' defaults: 0 instead of a `Long` zero, and an empty buffer instead of an empty array. */
 export function useWireDefaults(type: protobuf.Type): void {
   const prototype = type.ctor.prototype as Record<string, unknown>;
   for (const field of type.fieldsArray) {

@@ -42,11 +42,16 @@ const readB = (at: readonly [number, number]) =>
 
 /** Name, observed operations, the result of `checkByRevision`, and whether the search finds an order. */
 const cases: readonly [string, readonly Operation[], RegExp | undefined, boolean][] = [
-  ['one after the other', [wroteA, wroteB, readB([4, 5])], undefined, true],
-  ['a read during a write may see either', [wroteA, wroteB, readA([2, 3]), readB([2, 3])], undefined, true],
+  ['sequential operations', [wroteA, wroteB, readB([4, 5])], undefined, true],
+  [
+    'a read during a write may see the old or the new value',
+    [wroteA, wroteB, readA([2, 3]), readB([2, 3])],
+    undefined,
+    true,
+  ],
   ['a read after a write must see it', [wroteA, wroteB, readA([4, 5])], /real-time/, false],
   [
-    'reads do not go back',
+    'reads never go back in time',
     [wroteA, operation(put('k', 'b'), [2, Infinity]), readB([3, 4]), readA([5, 6])],
     /real-time/,
     false,
@@ -64,7 +69,7 @@ const cases: readonly [string, readonly Operation[], RegExp | undefined, boolean
     false,
   ],
   [
-    'an answer names what was there',
+    'a response must match the stored value',
     [wroteA, operation(put('k', 'b'), [2, 3], { revision: 3, previous: [] })],
     /wrong-answer/,
     false,
@@ -78,7 +83,7 @@ const cases: readonly [string, readonly Operation[], RegExp | undefined, boolean
   ['every effect has a cause', [wroteA], /no-cause/, true],
 ];
 
-describe('the accounts', () => {
+describe('the history checks', () => {
   for (const [name, operations, wrong, isExplained] of cases) {
     test(name, () => {
       if (wrong === undefined) checkByRevision(operations, revisions());
@@ -88,7 +93,7 @@ describe('the accounts', () => {
     });
   }
 
-  test('of a long history the search takes a beginning that nothing answered reaches out of', () => {
+  test('the search uses a prefix of a long history that no answered operation extends beyond', () => {
     const step = (start: number, end: number, isOptional = false): Step => ({
       start,
       end,
@@ -102,7 +107,7 @@ describe('the accounts', () => {
     assert.equal(beginningOf(steps, 3).length, 2, 'the third overlaps with the fourth');
   });
 
-  test('members that tell different histories are found, and values written twice', () => {
+  test('detects members with different histories, and values that were written twice', () => {
     const history = revisions();
     const change = { key: 'k', createRevision: 2, lease: 0 };
     assert.throws(

@@ -4,7 +4,7 @@ import type { Change } from './revisions.ts';
 import { deletionsOf } from './rich-order.ts';
 import { require } from './violation.ts';
 
-/** Checks that no lease expires early: its keys must not vanish before the time that the last known renewal promises. */
+/** Checks that no lease expires early: its keys must not vanish before the time that the last known renewal guarantees. */
 export class LeasePromises {
   /** Lease → the earliest time at which it may expire. */
   readonly #untilMs = new Map<number, number>();
@@ -24,12 +24,12 @@ export class LeasePromises {
     for (const range of deletionsOf(request)) this.#deletions.set(`${range.key}..${range.end}`, range);
   }
 
-  /** The promise is counted from the time of the request, because the member can only have begun later. */
+  /** The TTL is counted from when the request was sent, because the member can only have started counting later. */
   answered(operation: Operation, nowMs = operation.returnedMs): void {
     const { request, outcome, answer, invokedMs } = operation;
     if (outcome !== 'refused') this.asked(operation);
     if (request.type === 'time-to-live' && outcome === 'ok' && answer?.ttlSeconds === -1)
-      this.#requireOver(request.lease, invokedMs, nowMs, 'is said to be gone');
+      this.#requireOver(request.lease, invokedMs, nowMs, 'is reported as expired');
     if (request.type === 'leases' && outcome === 'ok') {
       for (const lease of this.#untilMs.keys())
         if (answer?.leases?.includes(lease) !== true)
@@ -47,10 +47,10 @@ export class LeasePromises {
     if ((this.#knownMs.get(lease) ?? Infinity) > invokedMs) return;
     const untilMs = Math.min(this.#untilMs.get(lease) ?? 0, this.#revokedMs.get(lease) ?? Infinity);
     require(nowMs >= untilMs, 'lease-early', () =>
-      `lease ${lease} ${what} ${(untilMs - nowMs).toFixed(0)} ms before it was over`);
+      `lease ${lease} ${what} ${(untilMs - nowMs).toFixed(0)} ms before it expired`);
   }
 
-  /** To be called when a change has been applied for the first time. */
+  /** Called when a change has been applied for the first time. */
   applied({ key, value, revision, previous }: Change, nowMs: number): void {
     if (value !== undefined || previous === undefined || previous.lease === 0) return;
     if (this.#deletions.values().some((range) => covers(range, key))) return;

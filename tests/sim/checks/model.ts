@@ -10,7 +10,7 @@ import {
 } from '../clients/rich-request.ts';
 import type { Revisions, ReportedChange } from './revisions.ts';
 
-/** The effect and the answer that a request should have. */
+/** The effect and the response that a request should have. */
 export interface Outcome {
   readonly text: string;
   readonly hasSucceeded: boolean;
@@ -29,7 +29,7 @@ export function runTxn(revisions: Revisions, base: number, spec: TxnSpec): Outco
   return { text: world.run(plan), hasSucceeded: plan.hasSucceeded, changes: world.changes };
 }
 
-/** The answer to a range request at a revision of the store. */
+/** The response to a range request at a revision of the store. */
 export function runRange(revisions: Revisions, base: number, spec: RangeSpec): string {
   return new World(revisions, base).range(spec);
 }
@@ -49,7 +49,7 @@ function planOf(world: World, { compare, success, failure }: TxnSpec): Plan {
   return { hasSucceeded, ops };
 }
 
-/** The store at a revision, together with what has been written on top of it in the next one. */
+/** The store at a revision, plus the writes of the next revision so far. */
 class World {
   readonly changes: ReportedChange[] = [];
   readonly #revisions: Revisions;

@@ -11,8 +11,8 @@ interface Seen {
 }
 
 /**
- * Raft's safety properties (paper, figure 3), checked after every event of a member and for every message. Promises to other members must
- * be kept across crashes.
+ * Raft's safety properties (paper, figure 3), checked after every event of a member and for every message. Votes and acknowledgements must
+ * hold across crashes.
  */
 export class RaftSafety {
   /** The leader of each term. */
@@ -47,7 +47,7 @@ export class RaftSafety {
     this.#checkCommitted(raft, status, before?.raft === raft ? before.status.commit : 0);
   }
 
-  /** Records what a message promises to other members. */
+  /** Records the votes that a message grants. */
   sent(message: Message): void {
     if (message.type === 'vote') this.#voted(message.from, message.from, message.term);
     if (message.type === 'vote-response' && message.granted)
@@ -134,7 +134,7 @@ export class RaftSafety {
       if (term === undefined) continue;
       const known = (this.#committed[index] ??= term);
       require(known === term, 'committed-forever', () =>
-        `${name} holds entry ${index} of term ${term} committed, it was of term ${known}`);
+        `${name} has committed entry ${index} with term ${term}, but it was committed with term ${known}`);
     }
   }
 }

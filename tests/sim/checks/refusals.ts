@@ -1,7 +1,7 @@
 import { describeRequest, type Operation } from '../clients/operation.ts';
 import { require } from './violation.ts';
 
-/** Checks that refusals had a reason: the revision was compacted or in the future, or the store was full. */
+/** Checks that rejections had a reason: the revision was compacted or in the future, or the store was full. */
 export function checkRefusals(operations: readonly Operation[]): void {
   checkReads(operations);
   checkAlarm(operations);
@@ -19,26 +19,30 @@ function checkReads(operations: readonly Operation[]): void {
       const isGone = compactions.some(
         (each) => each.outcome === 'ok' && each.returnedMs < invokedMs && each.revision > revision,
       );
-      require(!isGone, 'read-compacted', reported('was answered, although that had been compacted'));
+      require(!isGone, 'read-compacted', reported('succeeded, although the revision was compacted'));
       require(revision <= (answer?.revision ?? 0), 'read-future', reported(
-        'was answered before it was there',
+        'succeeded before the revision existed',
       ));
     }
     if (reason === 'compacted') {
       const isPossible = compactions.some((each) => each.invokedMs < returnedMs && each.revision > revision);
-      require(isPossible, 'refusal', reported('was refused as compacted, and nobody had asked for that'));
+      require(isPossible, 'refusal', reported(
+        'was rejected as compacted, but no such compaction was requested',
+      ));
     }
     if (reason === 'futureRevision' && !isSerializable) {
       const isKnown = operations.some(
         (each) =>
           each.outcome === 'ok' && each.returnedMs < invokedMs && (each.answer?.revision ?? 0) >= revision,
       );
-      require(!isKnown, 'refusal', reported('was refused as in the future, and had been answered before'));
+      require(!isKnown, 'refusal', reported(
+        'was rejected as a future revision, but that revision had already been returned',
+      ));
     }
   }
 }
 
-/** Between the first refusal of a full store and the first request to disarm the alarm, no put may succeed. */
+/** Between the first rejection of a full store and the first request to disarm the alarm, no put may succeed. */
 function checkAlarm(operations: readonly Operation[]): void {
   const raisedMs = Math.min(
     ...operations.map((each) => (each.reason === 'noSpace' ? each.returnedMs : Infinity)),
@@ -49,6 +53,6 @@ function checkAlarm(operations: readonly Operation[]): void {
   for (const { request, outcome, invokedMs, returnedMs } of operations) {
     if (request.type !== 'put' || outcome !== 'ok') continue;
     require(invokedMs <= raisedMs || returnedMs >= clearedMs, 'no-space', () =>
-      `${describeRequest(request)} was taken by a store that had said that it is full`);
+      `${describeRequest(request)} was accepted by a store that had reported that it was full`);
   }
 }

@@ -94,11 +94,11 @@ export class Revisions {
     if (known !== undefined) {
       const isSame = describeChanges(known) === describeChanges(reported);
       require(isSame, 'state-machine', () =>
-        `${node} has at revision ${revision}: ${describeChanges(reported)}, others ${describeChanges(known)}`);
+        `${node} has at revision ${revision}: ${describeChanges(reported)}, but other members have ${describeChanges(known)}`);
       return false;
     }
     require(revision === this.#last + 1, 'state-machine', () =>
-      `${node} reached revision ${revision}, nobody had ${this.#last + 1}`);
+      `${node} reached revision ${revision}, but no member reported ${this.#last + 1}`);
     this.#last = revision;
     this.#byRevision.set(
       revision,

@@ -4,7 +4,7 @@ import type { Operation } from '../clients/operation.ts';
 import { Revisions } from './revisions.ts';
 import { checkEchoes } from './rich-order.ts';
 
-/** A transaction that puts the present values of these keys again. `revision` is that of its answer, if it got one. */
+/** A transaction that puts the current values of these keys again. `revision` is that of its response, if it got one. */
 function again(keys: readonly string[], revision?: number): Operation {
   const success = keys.map((key) => {
     return { op: 'put' as const, key, value: '', lease: 0, keepsValue: true, keepsLease: false };
@@ -34,29 +34,34 @@ function history(...later: (readonly string[])[]): Revisions {
   return revisions;
 }
 
-describe('values that were written again', () => {
+describe('explaining a value that was written again', () => {
   const cases: [string, Operation[], Revisions, boolean][] = [
-    ['by one with an answer', [again(['k'], 3)], history(['k']), true],
-    ['by one whose answer has another revision', [again(['k'], 4)], history(['k']), false],
-    ['by one without an answer', [again(['k'])], history(['k']), true],
+    ['by an answered transaction', [again(['k'], 3)], history(['k']), true],
+    ['by a transaction that was answered with another revision', [again(['k'], 4)], history(['k']), false],
+    ['by an unanswered transaction', [again(['k'])], history(['k']), true],
     ['by nobody', [again(['j'])], history(['k']), false],
-    ['twice by one without an answer', [again(['k'])], history(['k'], ['k']), false],
-    ['both keys by one each, in one revision', [again(['j']), again(['k'])], history(['j', 'k']), false],
+    ['twice by one unanswered transaction', [again(['k'])], history(['k'], ['k']), false],
     [
-      'late by one without an answer that was asked before one with',
+      'both keys in one revision, by two different transactions',
+      [again(['j']), again(['k'])],
+      history(['j', 'k']),
+      false,
+    ],
+    [
+      'late, by an unanswered transaction that was sent before an answered one',
       [again(['k']), again(['k'], 3)],
       history(['k'], ['k']),
       true,
     ],
     [
-      'first by the one that could have been the second as well',
+      'first by a transaction that could also explain the second write',
       [again(['j', 'k']), again(['k'])],
       history(['k'], ['j', 'k']),
       true,
     ],
   ];
   for (const [title, operations, revisions, isFine] of cases) {
-    test(`${title}: ${isFine ? 'fine' : 'found'}`, () => {
+    test(`${title}: ${isFine ? 'accepted' : 'violation'}`, () => {
       if (isFine) checkEchoes(operations, revisions);
       else assert.throws(() => checkEchoes(operations, revisions), /applied-twice/);
     });

@@ -5,8 +5,8 @@ import { describeChanges, type Revisions } from './revisions.ts';
 import { require } from './violation.ts';
 
 /**
- * Checks that requests of any shape had the answers and effects that the model predicts. Requests without an answer count too, if they had
- * an effect.
+ * Checks that complex requests had the responses and effects that the model predicts. Requests without a response count too, if they had an
+ * effect.
  */
 export function checkRich(operations: readonly Operation[], revisions: Revisions): void {
   const hashes = new Map<string, number>();
@@ -28,7 +28,7 @@ export function checkRich(operations: readonly Operation[], revisions: Revisions
     if (request.type === 'time-to-live') {
       for (const key of keys)
         require(revisions.hasHung(key, request.lease), 'wrong-answer', () =>
-          `${key} is said to hang on lease ${request.lease}, and never did`);
+          `${key} is reported as attached to lease ${request.lease}, but never was`);
     }
   }
   checkEchoes(operations, revisions);
@@ -71,13 +71,13 @@ function checkTxn({ request, outcome, answer }: Operation, txn: TxnSpec, revisio
 /** A transaction that may have put existing values again. */
 interface Keeper {
   readonly keys: ReadonlySet<string>;
-  /** The revision of the answer. Without an answer, the transaction may have been applied once, at any revision. */
+  /** The revision of the response. Without a response, the transaction may have been applied once, at any revision. */
   readonly revision: number | undefined;
 }
 
 /**
- * If a value was written twice, a put that keeps the value must be the cause: that of the transaction with this revision, or of one without
- * an answer. Each of those can explain one revision.
+ * A value that was written twice must be explained by a put with `ignoreValue`, either in the transaction with this revision or in an
+ * unanswered one. Each transaction can explain one revision.
  */
 export function checkEchoes(operations: readonly Operation[], revisions: Revisions): void {
   const keepers = operations.flatMap(({ request, outcome, answer }): Keeper[] => {
@@ -115,7 +115,7 @@ function hasPut({ keys }: Keeper, echo: Echo): boolean {
   return echo.keys.every((key) => keys.has(key));
 }
 
-/** Finds a cause for `echo`. Others may have to change to another cause for that (an augmenting path of a matching). */
+/** Finds a cause for `echo`, reassigning other echoes to other causes if necessary (an augmenting path in a bipartite matching). */
 function findCause(
   echo: Echo,
   unanswered: readonly Keeper[],

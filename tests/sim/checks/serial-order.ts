@@ -7,7 +7,7 @@ import { require } from './violation.ts';
 
 /**
  * Checks strict serializability by revisions: they must be a legal serial order of all operations that also respects real time. Operations
- * without an answer count if their effect is there, and every effect must have a cause.
+ * without a response count if their effect is there, and every effect must have a cause.
  */
 export function checkByRevision(operations: readonly Operation[], revisions: Revisions): void {
   for (const operation of operations) checkAnswer(operation, revisions);
@@ -18,7 +18,7 @@ export function checkByRevision(operations: readonly Operation[], revisions: Rev
   checkRefusals(operations);
 }
 
-/** The answer must be that of a store without faults at this revision. */
+/** The response must be that of a store without faults at this revision. */
 function checkAnswer({ request, outcome, answer }: Operation, revisions: Revisions): void {
   if (outcome !== 'ok' || answer === undefined) return;
   const { revision } = answer;
@@ -26,14 +26,14 @@ function checkAnswer({ request, outcome, answer }: Operation, revisions: Revisio
     `${describeRequest(request)} was answered at revision ${revision}: ${what}`;
   const same = (name: string, reported: readonly Seen[] | undefined, real: readonly Change[]): void => {
     const [a, b] = [reported ?? [], real].map(textOf);
-    require(a === b, 'wrong-answer', wrong(`${name} is said to be [${a}], is [${b}]`));
+    require(a === b, 'wrong-answer', wrong(`${name} is reported as [${a}], but is [${b}]`));
   };
   const changes = revisions.at(revision);
-  require(revision <= revisions.last, 'wrong-answer', wrong('that revision is in no member'));
+  require(revision <= revisions.last, 'wrong-answer', wrong('no member has that revision'));
   if (request.type === 'get')
     same('content', answer.found, revisions.range(request.key, request.end, revision));
   if (request.type === 'put') {
-    require(isPutOf(changes, request), 'lost-write', wrong('the revision holds something else'));
+    require(isPutOf(changes, request), 'lost-write', wrong('the revision contains other changes'));
     same('previous', answer.previous, revisions.range(request.key, undefined, revision - 1));
   }
   if (request.type === 'cas') {
@@ -43,7 +43,7 @@ function checkAnswer({ request, outcome, answer }: Operation, revisions: Revisio
       `mod revision was ${mod}, and it ${answer.succeeded === true ? 'succeeded' : 'failed'}`,
     ));
     if (answer.succeeded === true)
-      require(isPutOf(changes, request), 'lost-write', wrong('the revision holds something else'));
+      require(isPutOf(changes, request), 'lost-write', wrong('the revision contains other changes'));
     else same('content', answer.found, revisions.range(request.key, undefined, revision));
   }
   if (request.type === 'delete') {
@@ -65,7 +65,7 @@ function checkRefused({ outcome, request }: Operation, revisions: Revisions): vo
   for (const value of valuesOf(request)) {
     const revision = revisions.revisionOf(value);
     require(revision === undefined, 'refused-and-done', () =>
-      `${describeRequest(request)} was refused, and is revision ${revision}`);
+      `${describeRequest(request)} was rejected, but was applied as revision ${revision}`);
   }
 }
 
@@ -111,7 +111,7 @@ function checkCauses(operations: readonly Operation[], revisions: Revisions): vo
               ({ range, outcome, answer }) =>
                 covers(range, key) && (outcome !== 'ok' || answer?.revision === revision),
             );
-      require(isCaused, 'no-cause', () => `revision ${revision} changes ${key}, and nobody asked for it`);
+      require(isCaused, 'no-cause', () => `revision ${revision} changes ${key}, but no request explains it`);
     }
   }
 }

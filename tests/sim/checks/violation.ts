@@ -1,4 +1,4 @@
-/** A promise was broken, by a bug in the store or in the simulator. `check` names the check that found it. */
+/** A guarantee was violated, by a bug in the store or in the simulator. `check` names the check that found it. */
 export class Violation extends Error {
   readonly check: string;
   constructor(check: string, message: string) {

@@ -66,12 +66,12 @@ const changed = (revision: number, change: Partial<SeenEvent>): SeenEvent[] =>
 /** Name (with the guarantee), the responses to a watch of `a..d` from revision 2 on, and the expected violation. */
 const cases: readonly [string, readonly Received[], RegExp | undefined][] = [
   [
-    'everything, once, in order',
+    'all events, once and in order',
     [notice('created', 7), events(at(2), at(3), at(4)), events(at(5), at(7))],
     undefined,
   ],
   [
-    'a notice of progress between events',
+    'a progress notification between events',
     [events(at(2)), notice('progress', 2), events(at(3), at(4))],
     undefined,
   ],
@@ -92,24 +92,28 @@ const cases: readonly [string, readonly Received[], RegExp | undefined][] = [
     /watch: /,
   ],
   ['filtered: an event of another range', [events(at(2), changed(3, { key: 'z' }))], /watch: /],
-  ['the value is another one', [events(changed(2, { value: 'x' }))], /watch: /],
-  ['is-create: a new key is said to be old', [events(changed(2, { createRevision: 1 }))], /watch: /],
-  ['the version is another one', [events(changed(2, { version: 2 }))], /watch: /],
+  ['a wrong value', [events(changed(2, { value: 'x' }))], /watch: /],
+  ['is-create: a new key is reported as existing', [events(changed(2, { createRevision: 1 }))], /watch: /],
+  ['a wrong version', [events(changed(2, { version: 2 }))], /watch: /],
   [
-    'a deletion is told as a put',
+    'a deletion is reported as a put',
     [events(at(2), at(3), at(4)), events(changed(5, { value: '' }))],
     /watch: /,
   ],
   [
-    'previous: another pair',
+    'previous: a wrong key-value pair',
     [events(at(2), at(3)), events(changed(4, { previous: 'a=x m2 c2 v1' }))],
     /watch-previous/,
   ],
   ['previous: none', [events(at(2), at(3)), events(changed(4, { previous: undefined }))], /watch-previous/],
-  ['resumable: told of a compaction behind us', [events(at(2)), notice('compacted', 7, 2)], /watch-cancel/],
+  [
+    'resumable: cancelled for a compaction of revisions that were already delivered',
+    [events(at(2)), notice('compacted', 7, 2)],
+    /watch-cancel/,
+  ],
   ['cancelled for no reason', [notice('cancelled', 7)], /watch-cancel/],
   [
-    'after a compaction ahead of us it goes on there',
+    'resumes at the compacted revision after falling behind',
     [events(at(2)), notice('compacted', 7, 4), events(at(4), at(5))],
     undefined,
   ],
@@ -127,13 +131,13 @@ describe('the watch check', () => {
     });
   }
 
-  test('resumable: nothing from before the start, even if that lay in the future', () => {
+  test('resumable: no events from before the start revision, even if it is in the future', () => {
     assert.throws(() => checkFrom(5).take(events(at(4))), /watch: /);
     assert.throws(() => checkFrom(5).take(events(at(4), at(5))), /watch: /);
     checkFrom(5).take(events(at(5)));
   });
 
-  test('a watch that is not told the end is not current', () => {
+  test('a watch that has not received the last event is not current', () => {
     const check = checkFrom(2);
     check.take(events(at(2), at(3), at(4), at(5)));
     assert.equal(check.isCurrent(), false);

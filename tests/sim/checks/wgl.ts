@@ -2,13 +2,13 @@ import type { Operation } from '../clients/operation.ts';
 import { covers, writesOf } from '../clients/rich-request.ts';
 import { require } from './violation.ts';
 
-/** One operation on one key. `end` is infinite without an answer, because the operation may take effect at any time, or never. */
+/** One operation on one key. `end` is infinite without a response, because the operation may take effect at any time, or never. */
 export interface Step {
   readonly start: number;
   readonly end: number;
   readonly isOptional: boolean;
   /**
-   * Returns the value after the operation for a given value before it (`undefined` for no key), or `impossible` if the answer contradicts
+   * Returns the value after the operation for a given value before it (`undefined` for no key), or `impossible` if the response contradicts
    * that value.
    */
   readonly apply: (value: string | undefined) => string | undefined | typeof impossible;
@@ -18,8 +18,8 @@ export interface Step {
 export const impossible: unique symbol = Symbol('impossible');
 
 /**
- * Wing and Gong's search with Lowe's memory of dead ends: is there an order of the steps that respects their times and explains every
- * answer? It does not use revisions. Returns undefined if there are too many steps.
+ * Wing and Gong's linearizability search, with Lowe's memoization. Looks for an order of the steps that respects their times and explains
+ * every response, without using revisions. Returns undefined if there are too many steps.
  */
 export function isLinearizable(steps: readonly Step[], visitsMax = 200_000): boolean | undefined {
   const sorted = steps.toSorted((a, b) => a.start - b.start);
@@ -61,7 +61,7 @@ class TooManyVisits extends Error {}
 /** Only this many steps of each key are searched; the rest is left to `checkByRevision`. */
 const STEPS_MAX = 60;
 
-/** The beginning of the history, with at most `max` steps, cut where no answered step overlaps with the following ones. */
+/** A prefix of the history, with at most `max` steps, cut where no answered step overlaps with the following ones. */
 export function beginningOf(steps: readonly Step[], max: number): readonly Step[] {
   const sorted = steps.toSorted((a, b) => a.start - b.start);
   for (let length = Math.min(max, sorted.length); length > 0; length--) {

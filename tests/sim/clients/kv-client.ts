@@ -26,7 +26,7 @@ export interface ClientWorld {
   readonly lossRate: number;
   readonly operations: Operation[];
   readonly shared: Shared;
-  /** Share of requests that may have any shape. */
+  /** Share of requests that are complex (`RichRequest`). */
   readonly richShare: number;
   readonly onAsk: (operation: Operation) => void;
   readonly onAnswer: (operation: Operation) => void;
@@ -34,10 +34,10 @@ export interface ClientWorld {
 }
 
 const REQUEST_PAUSE_MS = 8;
-/** A client gives up on an answer after this time, and the outcome stays unknown. */
+/** A client gives up on a response after this time, and the outcome stays unknown. */
 const PATIENCE_MS = 1500;
 
-/** A client that repeatedly sends a request to any member, waits for the answer or gives up, and pauses. */
+/** A client that repeatedly sends a request to any member, waits for the response or gives up, and pauses. */
 export class KvClient {
   readonly #number: number;
   readonly #world: ClientWorld;

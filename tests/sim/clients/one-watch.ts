@@ -15,14 +15,14 @@ const RANGES = [
   ['e0', 'e9'],
 ] as const;
 
-/** One watch of a client, over all streams on which it was created. Checks that it receives what it asked for. */
+/** One client watch, across all the streams that it was created on. Checks that it receives the right events. */
 export class OneWatch {
   readonly name: string;
   readonly #check: WatchCheck;
   readonly #request: Omit<WatchCreateRequest, 'watchId' | 'startRevision'>;
-  /** Pieces of a response whose last piece has not arrived yet. */
+  /** The fragments of a response that is still incomplete. */
   #pieces: Received[] = [];
-  /** The watch's id on the present stream; undefined if it is on none. */
+  /** The watch's id on the current stream; undefined if it is on none. */
   id: number | undefined;
   isCancelling = false;
   /** Whether the member has confirmed the creation. */
@@ -34,7 +34,7 @@ export class OneWatch {
     const [start, end] = RANGES[isAll ? 0 : random.int(RANGES.length)] ?? RANGES[0];
     const hasPrevKv = random.float() < 0.7;
     const without = random.float() < 0.6 ? undefined : random.float() < 0.5 ? 'puts' : 'deletions';
-    // From now on, from the first revision, or from a future one.
+    // Start at the current revision, the first one, or a future one.
     const next = [0, 1, 1, 5 + random.int(60)][random.int(isAll ? 2 : 4)] ?? 1;
     this.#check = new WatchCheck({ ...world, name, start, end, hasPrevKv, without, next });
     const filter = { puts: WatchFilter.NOPUT, deletions: WatchFilter.NODELETE };
@@ -68,7 +68,7 @@ export class OneWatch {
     return { ...this.#request, watchId: id, startRevision: this.#check.next };
   }
 
-  /** To be called when the stream is lost, together with incomplete responses. */
+  /** Called when the stream is lost. Discards incomplete responses. */
   lost(): void {
     this.id = undefined;
     this.#pieces = [];
@@ -78,14 +78,14 @@ export class OneWatch {
   take(received: Received, isFragment: boolean): boolean {
     this.isCreated = true;
     if (isFragment) {
-      require(received.type === 'events', 'watch', () => `${this.name}: a piece of ${received.type}`);
+      require(received.type === 'events', 'watch', () => `${this.name}: a fragment of ${received.type}`);
       this.#pieces.push(received);
       return false;
     }
     const pieces = [...this.#pieces, received];
     this.#pieces = [];
     require(pieces.length === 1 || received.type === 'events', 'watch', () =>
-      `${this.name}: ${received.type} came between the pieces of one response`);
+      `${this.name}: ${received.type} arrived between the fragments of one response`);
     const isAsked = received.type === 'cancelled' && this.isCancelling;
     if (!isAsked) this.#check.take({ ...received, events: pieces.flatMap(({ events }) => events) });
     if (!isAsked && received.type !== 'compacted') return false;

@@ -12,7 +12,7 @@ export type Request =
   | { readonly type: 'revoke'; readonly lease: number }
   | { readonly type: 'compact'; readonly revision: number };
 
-/** A key as it is in an answer. */
+/** A key as it is in a response. */
 export interface Seen {
   readonly key: string;
   readonly value: string;
@@ -28,7 +28,7 @@ export interface Answer {
   readonly previous?: readonly Seen[];
   readonly succeeded?: boolean;
   readonly ttlSeconds?: number;
-  /** For requests of any shape: the answer in the format of `checks/model.ts`. */
+  /** For complex requests: the response in the format of `checks/model.ts`. */
   readonly text?: string;
   readonly hasWritten?: boolean;
   readonly keys?: readonly string[];
@@ -46,7 +46,7 @@ export interface Operation {
   returnedMs: number;
   outcome: Outcome;
   answer: Answer | undefined;
-  /** Why the request was refused, or why its outcome is unknown. */
+  /** Why the request was rejected, or why its outcome is unknown. */
   reason?: string;
 }
 

@@ -33,7 +33,7 @@ export class Requests {
     this.#rich = new RichRequests(random, shared, () => this.#value());
   }
 
-  /** To be called when the client has read this version of a key. */
+  /** Called when the client has read this version of a key. */
   saw(key: string, modRevision: number): void {
     this.#known.set(key, modRevision);
   }
@@ -43,7 +43,7 @@ export class Requests {
     return this.#put('k0', 0);
   }
 
-  /** A request of any shape. */
+  /** Generates a complex request. */
   rich(): Request | RichRequest {
     return this.#rich.next();
   }

@@ -7,7 +7,7 @@ const KEYS = ['t0', 't1', 't2', 't3', 't4', 't5'];
 const END = 't9';
 const DEPTH_MAX = 2;
 
-/** Generates requests of every shape. */
+/** Generates complex requests. */
 export class RichRequests {
   readonly #random: Random;
   readonly #shared: Shared;

@@ -27,7 +27,7 @@ const PROGRESS_INTERVAL_MS = 300;
 const REOPEN_MS = 20;
 const WATCHES_MAX = 3;
 
-/** Keeps one stream with some watches open, across crashes and members. Every response is compared with the one history. */
+/** Keeps one stream with some watches open, across crashes and members. Every response is compared with the store's history. */
 export class WatchClient {
   readonly name: string;
   readonly #world: WatchWorld;
@@ -158,7 +158,7 @@ export class WatchClient {
       ({ id, isCreated }) => id === watchId || (watchId === -1 && id !== undefined && isCreated),
     );
     require(meant.length > 0 || watchId === -1, 'watch-cancel', () =>
-      `${this.name} was told ${received.type} of watch ${watchId}, which had ended`);
+      `${this.name} received ${received.type} for watch ${watchId}, which had ended`);
     for (const watch of meant) if (watch.take(received, isFragment)) this.#create(stream, watch);
   }
 

@@ -38,7 +38,7 @@ interface Telling {
   readonly heardMs?: number;
 }
 
-/** Two puts, reported by two members, with the parts that a test wants to be wrong. */
+/** Two puts as reported by two members. A test can override any part with wrong data. */
 function story({
   members = { m1: [A, B], m2: [A, B] },
   operations,
@@ -82,14 +82,18 @@ const expiry = (heardMs: number, more: readonly Operation[] = []): Telling => ({
 });
 
 const cases: readonly [string, Telling, RegExp | undefined][] = [
-  ['a true story', {}, undefined],
-  ['an acknowledged write is in no history', { members: { m1: [A] } }, /no member tells of revision 12/],
+  ['a consistent history', {}, undefined],
   [
-    'members tell of different writes',
+    'an acknowledged write is missing from the history',
+    { members: { m1: [A] } },
+    /no member reports revision 12/,
+  ],
+  [
+    'members report different writes',
     { members: { m1: [A, B], m2: [A, event(12, 'c', 2)] } },
     /state-machine/,
   ],
-  ['a member tells a revision twice', { members: { m1: [A, B], m2: [A, B, B] } }, /state-machine/],
+  ['a member reports a revision twice', { members: { m1: [A, B], m2: [A, B, B] } }, /state-machine/],
   [
     'a write is applied twice',
     {
@@ -100,28 +104,28 @@ const cases: readonly [string, Telling, RegExp | undefined][] = [
     },
     /applied-twice/,
   ],
-  ['a watch was not told the last write', { log: [reported(A)] }, /watch: w lacks/],
-  ['a watch was told twice', { log: [reported(A), reported(A, B)] }, /watch: w at 12/],
-  ['a member holds something else in the end', { contents: [[seen(B)], [seen(A)]] }, /content: m2/],
-  ['a member holds nothing in the end', { contents: [[seen(B)], []] }, /content: m2/],
+  ['a watch misses the last write', { log: [reported(A)] }, /watch: w lacks/],
+  ['a watch receives an event twice', { log: [reported(A), reported(A, B)] }, /watch: w at 12/],
+  ['a member ends with different data', { contents: [[seen(B)], [seen(A)]] }, /content: m2/],
+  ['a member ends with no data', { contents: [[seen(B)], []] }, /content: m2/],
   [
-    'an acknowledged write was lost to another',
+    'an acknowledged write was replaced by another',
     { operations: [put('a', 11, []), put('c', 12, [seen(A)])] },
     /lost-write|no-cause/,
   ],
-  ['a write that nobody asked for', { operations: [put('a', 11, [])] }, /no-cause/],
+  ['a write that no client requested', { operations: [put('a', 11, [])] }, /no-cause/],
   [
-    'revisions against real time',
+    'revisions that contradict real time',
     { operations: [put('a', 11, [], 30), put('b', 12, [seen(A)], 12)] },
     /real-time/,
   ],
-  ['a lease that runs out in time', expiry(2500), undefined],
-  ['a lease that runs out early', expiry(1500), /lease-early/],
+  ['a lease that expires on time', expiry(2500), undefined],
+  ['a lease that expires early', expiry(1500), /lease-early/],
   ['a lease that was revoked', expiry(1500, [lease('revoke', 1400)]), undefined],
   ['a lease that vanishes before it is revoked', expiry(1500, [lease('revoke', 1600)]), /lease-early/],
 ];
 
-describe('the accounts of real processes', () => {
+describe('the history checks for real processes', () => {
   for (const [name, telling, wrong] of cases) {
     test(name, () => {
       if (wrong === undefined) accountsOf(story(telling));

@@ -18,7 +18,7 @@ export interface Observations {
   readonly reportedHistory: ReportedHistory;
   readonly watches: readonly { readonly range: WatchedRange; readonly log: readonly Received[] }[];
   readonly compactedMax: number;
-  /** Whether a lease has to last as long as its client was promised. */
+  /** Whether to check that leases last for their full TTL. */
   readonly keepsLeases: boolean;
   /** Member → all its keys at the end. */
   readonly contents: ReadonlyMap<string, readonly Seen[]>;
@@ -74,13 +74,13 @@ function checkWatches({ watches, last, compactedMax }: Observations, revisions: 
       compactedMax: () => compactedMax,
     });
     for (const received of log) if (isWithin(received, last)) check.take(received);
-    require(check.isCurrent(), 'watch', () => `${range.name} lacks what came after ${check.next - 1}`);
+    require(check.isCurrent(), 'watch', () => `${range.name} is missing the events after ${check.next - 1}`);
     eventCount += check.eventCount;
   }
   return eventCount;
 }
 
-/** Responses from after the story's end do not count. */
+/** Responses after the end of the observed period are ignored. */
 function isWithin({ type, revision, events }: Received, last: number): boolean {
   return type === 'events' ? (events.at(-1)?.revision ?? 0) <= last : type !== 'progress' || revision <= last;
 }

@@ -2,7 +2,7 @@ import { realClock } from '@kubelab/component-base';
 import { CLIENTS, type ProxiedNetwork } from './network.ts';
 import type { Trial } from './trial.ts';
 
-/** The numbers of members that are killed together, one of which is drawn for each kill. */
+/** How many members are killed at once. Each kill picks one of these numbers at random. */
 const TOGETHER = [1, 1, 1, 1, 1, 1, 1, 2, 2, 3];
 const LOAD_MS = 350;
 const DOWN_MS = 300;
@@ -55,36 +55,36 @@ const SLOW = { type: 'delay', delayMs: 150 } as const;
 
 export const NETWORK_FAULTS: readonly NetworkFault[] = [
   {
-    name: 'the leader is alone, but clients reach it',
+    name: 'the leader is isolated from its peers, but not from clients',
     set: (network, leader, others) => {
       for (const other of others) network.setBoth(leader, other, BLACKHOLE);
     },
   },
   {
-    name: 'the leader is not heard, and hears',
+    name: 'the leader can receive but not send',
     set: (network, leader, others) => {
       for (const other of others) network.set(leader, other, BLACKHOLE);
     },
   },
   {
-    name: 'the leader is heard, and hears nobody',
+    name: 'the leader can send but not receive',
     set: (network, leader, others) => {
       for (const other of others) network.set(other, leader, BLACKHOLE);
     },
   },
   {
-    name: 'the leader reaches one follower only, which alone reaches the other',
+    name: 'the leader reaches only one follower, which reaches both other members',
     set: (network, leader, [, far = '']) => network.setBoth(leader, far, BLACKHOLE),
   },
   {
-    name: 'connections of a follower break',
+    name: "a follower's connections are dropped",
     set: (network, leader, [near = '', far = '']) => {
       network.setBoth(leader, near, DROP);
       network.setBoth(far, near, DROP);
     },
   },
   {
-    name: 'everything is slow',
+    name: 'all links are slow',
     set: (network, leader, others) => {
       for (const a of [leader, ...others]) for (const b of [leader, ...others]) network.set(a, b, SLOW);
     },
@@ -94,11 +94,11 @@ export const NETWORK_FAULTS: readonly NetworkFault[] = [
     set: (network, leader) => network.setBoth(CLIENTS, leader, BLACKHOLE),
   },
   {
-    name: 'clients are not answered by a follower',
+    name: "a follower's responses to clients are lost",
     set: (network, _, [near = '']) => network.set(near, CLIENTS, BLACKHOLE),
   },
   {
-    name: 'nobody reaches anybody',
+    name: 'all links are down',
     set: (network, leader, others) => {
       for (const a of [leader, ...others])
         for (const b of [leader, ...others]) if (a !== b) network.set(a, b, BLACKHOLE);

@@ -15,7 +15,7 @@ const probe = SmallDisk.mount(BYTES);
 const skip = probe === undefined && 'this process may not mount file systems';
 probe?.[Symbol.dispose]();
 
-test('a process whose disk fills up refuses writes and says why, reads go on, and with room writes do', {
+test('a process whose disk fills up rejects writes with the reason, serves reads, and recovers when there is space', {
   skip,
 }, async () => {
   using disk = SmallDisk.mount(BYTES);
@@ -43,7 +43,7 @@ test('a process whose disk fills up refuses writes and says why, reads go on, an
       { details: /no space left on the disk of this member/ },
     );
     assert.equal(await stored(), count);
-    assert.equal(cluster.members[0]?.child?.exitCode, null, 'it goes on');
+    assert.equal(cluster.members[0]?.child?.exitCode, null, 'it keeps running');
     // A restart must not need free space either.
     await cluster.end('etcd-1', 'SIGKILL');
     cluster.startMember('etcd-1');
@@ -72,19 +72,19 @@ describe('three processes whose disks fill up', { skip }, () => {
     for (const disk of disks.values()) disk[Symbol.dispose]();
   });
 
-  test('the others go on while the leader has no room, and it goes on with them when it has', async (t) => {
+  test("the others continue while the leader's disk is full, and it catches up when there is space", async (t) => {
     const sums = await trial.chapter(async () => {
       const leader = await trial.cluster.leader();
       disks.get(leader)?.fill();
       const before = trial.answeredCount;
-      await eventually('the others go on', () => trial.answeredCount > before + 50, EXIT_MS);
+      await eventually('the others continue', () => trial.answeredCount > before + 50, EXIT_MS);
       disks.get(leader)?.free();
       await trial.answers(leader);
     });
     report(t, sums);
   });
 
-  test('with all disks full nothing is acknowledged that is not kept, and all go on when there is room again', async (t) => {
+  test('with all disks full, no acknowledged write is lost, and all members recover when there is space', async (t) => {
     const sums = await trial.chapter(async () => {
       for (const disk of disks.values()) disk.fill();
       const before = trial.answeredCount;

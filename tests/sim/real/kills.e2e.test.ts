@@ -2,7 +2,7 @@ import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import { ANSWERS_MIN, etcd, ours, report } from '../testing/fault-targets.ts';
 import { killOften } from './faults.ts';
 
-/** Number of kills on every run of the tests; `soak.ts` makes a thousand. */
+/** The number of kills in a normal test run. `soak.ts` does a thousand. */
 const KILLS = Number(process.env['KILLS'] ?? 5);
 
 for (const [target, kills, declare] of [
@@ -13,7 +13,7 @@ for (const [target, kills, declare] of [
 ] as const) {
   const { name, skip } = target;
   declare(
-    `${name}: ${kills} kill -9 of one, two or three members lose no acknowledged write and do none twice`,
+    `${name}: ${kills} rounds of kill -9 on one to three members lose no acknowledged write and apply none twice`,
     {
       skip,
     },

@@ -17,13 +17,13 @@ export interface RealClientOptions {
   readonly operations: Operation[];
   readonly shared: Shared;
   readonly requestSettings: RequestSettings;
-  /** Share of requests that may have any shape: nested transactions, sorted and filtered ranges. */
+  /** Share of complex requests: nested transactions, and sorted and filtered ranges. */
   readonly richShare: number;
-  /** The revision at which this chapter's history begins. */
+  /** The revision at which the history of this chapter (one round of faults and checks) starts. */
   readonly base: number;
 }
 
-/** A client gives up on an answer after this time, and the outcome stays unknown. */
+/** A client gives up on a response after this time, and the outcome stays unknown. */
 const PATIENCE_MS = 2000;
 const PATIENCE = { timeoutMs: PATIENCE_MS };
 const LEASES_KNOWN_MAX = 12;
@@ -33,7 +33,7 @@ const THINK_MS = 12;
 /** Pause after a failure, so that a member that is down does not get too many requests. */
 const FAILED_MS = 60;
 
-/** A client of a real cluster that repeatedly sends a request to any member, waits for the answer or gives up, and pauses. */
+/** A client of a real cluster that repeatedly sends a request to any member, waits for the response or gives up, and pauses. */
 export class RealClient {
   readonly #options: RealClientOptions;
   readonly #requests: Requests;

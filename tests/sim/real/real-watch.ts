@@ -33,8 +33,8 @@ const CREATE_MS = 2000;
 const ALL_WATCHES = -1;
 
 /**
- * Some watches that share a stream, kept up over any number of streams and members, with a record of all responses. After an interruption
- * it asks for exactly the missing revisions. It records every response as it is, so that duplicates and late ones are found.
+ * Watches that share a stream and resume across streams and members. After an interruption, they request exactly the missing revisions.
+ * Every response is recorded unchanged, so that duplicate and late events are detected.
  */
 export class RealWatch {
   readonly #options: RealWatchOptions;

@@ -59,7 +59,7 @@ export class ReportedHistory {
         // A member that was down during a compaction may lack the revision.
         if (reported !== undefined) into.report(member, revision, reported);
       }
-      require(into.last === revision, 'state-machine', () => `no member tells of revision ${revision}`);
+      require(into.last === revision, 'state-machine', () => `no member reports revision ${revision}`);
     }
   }
 }

@@ -54,13 +54,13 @@ describe('the proxy between members', () => {
     proxy.update();
   }
 
-  test('passes on what it gets', async () => {
+  test('forwards data', async () => {
     socket.write('hello');
     await eventually('the echo', () => received === 'hello');
   });
 
   for (const way of ['there', 'back'] as const) {
-    test(`holds back what goes ${way} while that way is a black hole, and loses nothing`, async () => {
+    test(`holds data going ${way} while that direction is a black hole, and loses none of it`, async () => {
       socket.write('a');
       await eventually('the echo', () => received === 'a');
       set(way, { type: 'blackhole' });
@@ -72,7 +72,7 @@ describe('the proxy between members', () => {
     });
   }
 
-  test('delays, and keeps the order when the delay ends', async () => {
+  test('delays data, and keeps its order when the delay ends', async () => {
     set('there', { type: 'delay', delayMs: 80 });
     const startMs = performance.now();
     socket.write('slow ');
@@ -83,7 +83,7 @@ describe('the proxy between members', () => {
     assert.ok(performance.now() - startMs >= 80);
   });
 
-  test('drops connections, and takes no new ones', async () => {
+  test('drops connections and refuses new ones', async () => {
     const closed = once(socket, 'close');
     set('there', { type: 'drop' });
     await closed;
@@ -92,7 +92,7 @@ describe('the proxy between members', () => {
   });
 
   const skip = platform() !== 'linux' && 'needs /proc';
-  test('whoever connects is found by the port', { skip }, async () => {
+  test('identifies the connecting process by its port', { skip }, async () => {
     assert.equal(await holderOf(socket.localPort ?? 0, [1, process.pid]), process.pid);
     assert.equal(await holderOf(socket.localPort ?? 0, []), undefined);
     assert.equal(await holderOf(1, [process.pid]), undefined);

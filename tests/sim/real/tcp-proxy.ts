@@ -2,8 +2,8 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { realClock } from '@kubelab/component-base';
 
 /**
- * The condition of a connection. `blackhole`: bytes stay where they are until the condition ends, as on a network where TCP retransmits in
- * vain. `drop`: connections are closed and new ones refused.
+ * The condition of a connection. `blackhole`: bytes stay where they are until the condition ends, as on a network where TCP keeps
+ * retransmitting. `drop`: connections are closed and new ones refused.
  */
 export type LinkState =
   | { readonly type: 'pass' | 'blackhole' | 'drop' }
@@ -45,7 +45,7 @@ export class TcpProxy {
     return url.origin;
   }
 
-  /** To be called when the conditions have changed. */
+  /** Called when the conditions have changed. */
   update(): void {
     for (const pair of this.#pairs) pair.update();
   }
@@ -115,7 +115,7 @@ class Pair {
   }
 }
 
-/** Bytes on their way in one direction. Their order is kept even if the delay changes. */
+/** Bytes in transit in one direction. Their order is kept even if the delay changes. */
 class Line {
   readonly #linkState: () => LinkState;
   readonly #waiting: { readonly dueMs: number; readonly fn: () => void }[] = [];

@@ -21,11 +21,11 @@ export interface TrialOptions {
   readonly isProxied?: boolean;
   /** Number of newest revisions that compactions keep. Infinity turns them off. */
   readonly compactLag?: number;
-  /** Share of requests that may have any shape; default 0.3. Use 0 for a store that orders equal values differently from etcd-lite. */
+  /** Share of complex requests; default 0.3. Use 0 for a store that orders equal values differently from etcd-lite. */
   readonly richShare?: number;
   /** Whether watches ask for progress. Some releases of etcd answer that too early. */
   readonly asksProgress?: boolean;
-  /** Whether leases last as long as clients are promised, also when a leader was paused; default true. */
+  /** Whether to check that leases last for their full TTL, even if a leader was paused; default true. */
   readonly keepsLeases?: boolean;
 }
 
@@ -133,7 +133,7 @@ export class Trial {
     return client;
   }
 
-  /** Resolves once the member answers. If it has ended by itself, that is a violation. */
+  /** Resolves once the member answers. If it has exited on its own, that is a violation. */
   async answers(name: string): Promise<void> {
     const request = { key: bytesOf('k'), serializable: true };
     await eventually(
@@ -147,7 +147,7 @@ export class Trial {
       SETTLE_MS,
     ).then(({ hasDied }) => {
       require(!hasDied, 'fatal', () =>
-        `${name} has given up by itself: ${this.cluster.terminationMessages(name)}`);
+        `${name} exited unexpectedly: ${this.cluster.terminationMessages(name)}`);
     });
   }
 
@@ -195,7 +195,7 @@ export class Trial {
     );
   }
 
-  /** One watch for each member, which reports its whole history, and some that change members. */
+  /** One watch for each member, which reports its whole history, and some that switch between members. */
   #watch(from: number, reportedHistory: ReportedHistory): RealWatch[] {
     const { random } = this;
     const options = { clock: realClock, random };
@@ -231,7 +231,7 @@ export class Trial {
     ];
   }
 
-  /** Lets watches change members, read slowly and ask for progress at random times. */
+  /** Makes watches switch members, read slowly and request progress at random times. */
   #disturbWatches(watches: readonly RealWatch[]): AbortController {
     const over = new AbortController();
     const { random } = this;
@@ -259,15 +259,19 @@ export class Trial {
     const [client] = clients;
     if (client === undefined) throw new Error('no clients');
     for (const name of this.names) await this.answers(name);
-    await eventually('leases that end', () => this.#revokeLeases(client), SETTLE_MS);
+    await eventually('leases have expired', () => this.#revokeLeases(client), SETTLE_MS);
     for (const name of this.names) {
       const takesWrites = async () => (await client.probe(this.client(name))).outcome === 'ok';
-      await eventually(`${name} takes writes`, takesWrites, SETTLE_MS);
+      await eventually(`${name} accepts writes`, takesWrites, SETTLE_MS);
     }
     const { header } = await this.client(this.names[0] ?? '').range({ key: bytesOf('k') });
     const last = header.revision;
     const reporters = watches.slice(0, this.names.length);
-    await eventually('all is told', () => reporters.every((watch) => watch.isCurrent(() => last)), SETTLE_MS);
+    await eventually(
+      'all members have reported everything',
+      () => reporters.every((watch) => watch.isCurrent(() => last)),
+      SETTLE_MS,
+    );
     await eventually(
       'all watches are current',
       () => watches.every((watch) => watch.isCurrent((range) => reportedHistory.lastChange(range, last))),

@@ -1,6 +1,6 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 
-/** Finds out by `/proc` which of these processes has the local TCP port; undefined if none has. */
+/** Uses `/proc` to find which of these processes owns the local TCP port; undefined if none does. */
 export async function holderOf(port: number, pids: readonly number[]): Promise<number | undefined> {
   const inode = await inodeOf(port);
   if (inode === undefined) return undefined;

@@ -10,10 +10,10 @@ type Body = Parameters<Member['propose']>[0];
 
 const get = (key: string) => ({ type: 'get', key, end: undefined, serializable: true }) as const;
 
-/** Bugs that made etcd's members differ, or that broke a leader's obligations. Each scenario would fail with its bug. */
-describe('regressions of agreement', () => {
-  // Users and roles from a snapshot reached the store but not the cache of permissions, so the member refused entries that others applied.
-  test('etcd 14571: a member that got users and roles by a snapshot decides as the others do', () =>
+/** etcd bugs that made members diverge, or that let a deposed leader act. Each scenario would fail with its bug. */
+describe('consistency regressions', () => {
+  // Users and roles from a snapshot reached the store but not the cache of permissions, so the member rejected entries that others applied.
+  test('etcd 14571: a member that received users and roles in a snapshot authorizes like the others', () =>
     Lab.run(
       async (lab) => {
         const away = must(lab.followers[0]);
@@ -49,7 +49,7 @@ describe('regressions of agreement', () => {
         for (let i = 0; i < 30; i++) await putAs(`v${i}`);
         lab.heal();
         await lab.untilSame();
-        // If only one member refused this, it would differ from the others for good.
+        // If only one member rejected this, it would differ from the others permanently.
         await putAs('last');
         await lab.untilSame();
         const values = lab.nodes.map(({ running }) => must(running).member.machine.store.revision);
@@ -61,8 +61,8 @@ describe('regressions of agreement', () => {
       { snapshotCount: 5 },
     ));
 
-  // Only the member that received a transaction checked the reads in it, so it refused what others applied.
-  test('etcd 18667: a transaction that reads a compacted revision is refused by all members or by none', () =>
+  // Only the member that received a transaction checked the reads in it, so it rejected what others applied.
+  test('etcd 18667: a transaction that reads a compacted revision is rejected by all members or by none', () =>
     Lab.run(async (lab) => {
       const { leader } = lab;
       let revision = 0;
@@ -75,7 +75,7 @@ describe('regressions of agreement', () => {
           ],
         });
       let refused = 0;
-      // All of the same moment: the revision still existed when the transactions were accepted.
+      // All are sent at the same moment, so the revision still exists when the transactions are accepted.
       for (const node of [...lab.nodes, ...lab.nodes]) {
         const readRevision = revision - 2;
         const compact = lab.begin(leader, ({ kv }) => kv.compact({ revision: revision - 1, physical: true }));
@@ -97,7 +97,7 @@ describe('regressions of agreement', () => {
     return { lease, old: lab.leader };
   };
 
-  /** Another member leads meanwhile and renews the lease there. */
+  /** Another member leads in the meantime and renews the lease there. */
   const renewElsewhere = async (
     lab: Lab,
     lease: number,
@@ -115,7 +115,7 @@ describe('regressions of agreement', () => {
   };
 
   // The new leader accepted revocations from any member, also from the old leader.
-  test('etcd 15247, 12528: a deposed leader that was stopped does not revoke what the new one has renewed', () =>
+  test('etcd 15247, 12528: a leader that was deposed while paused does not revoke a lease that the new leader has renewed', () =>
     Lab.run(async (lab) => {
       const { lease, old } = await leased(lab);
       old.run.pausedUntilMs = lab.timeline.nowMs + 4000;
@@ -131,7 +131,7 @@ describe('regressions of agreement', () => {
       }
     }));
 
-  test('etcd 15247, 12528: nor does one whose disk was stuck for as long', () =>
+  test('etcd 15247, 12528: a leader that was deposed while its disk was stalled does not revoke a renewed lease', () =>
     Lab.run(async (lab) => {
       const { lease, old } = await leased(lab);
       // The sync takes seconds, in which the member does nothing else.
@@ -151,7 +151,7 @@ describe('regressions of agreement', () => {
       }
     }));
 
-  test('etcd 15247, 12528: what a leader could not bring through before it was deposed, it does not ask of the next', () =>
+  test('etcd 15247, 12528: a deposed leader does not forward its uncommitted revocation to the new leader', () =>
     Lab.run(async (lab) => {
       const { lease, old } = await leased(lab);
       // The old leader is cut off when it sends its revocation, and repeats it as soon as it can.

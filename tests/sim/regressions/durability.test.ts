@@ -38,9 +38,9 @@ async function valuesOf(lab: Lab, node: SimNode): Promise<number[]> {
 }
 
 /** etcd's bugs with crashes. Each scenario would fail with the bug that it is named after. */
-describe('regressions of durability', () => {
+describe('durability regressions', () => {
   // The applied index was stored without the data that it belonged to, or after them, so entries were skipped or applied twice.
-  test('etcd 13766: a crash at any operation of the disk leaves each write applied once', async () => {
+  test('etcd 13766: after a crash at any disk operation, each write is applied exactly once', async () => {
     for (let operation = 0; operation < 45; operation++) {
       const tearing = TEARINGS[operation % 3] ?? 'all-lost';
       await Lab.run(
@@ -129,7 +129,7 @@ describe('regressions of durability', () => {
   });
 
   // Compaction deleted the newest revision, a deletion, from disk. After a crash the store used that revision again.
-  test('etcd 17780: the revision never goes back after a crash in the compaction of a deletion', async () => {
+  test('etcd 17780: the revision never decreases after a crash while compacting a deletion', async () => {
     for (let operation = 0; operation < 40; operation++) {
       const tearing = TEARINGS[operation % 3] ?? 'all-lost';
       await Lab.run(

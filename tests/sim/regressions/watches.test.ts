@@ -20,9 +20,9 @@ async function write(lab: Lab, node: SimNode, key: string, count: number): Promi
 }
 
 /** Bugs of etcd's watches. Each scenario would fail with the bug that it is named after. */
-describe('regressions of watches', () => {
+describe('watch regressions', () => {
   // etcd sent the notice at once, with the store's revision, while watches of the stream still lacked events.
-  test('etcd 15220: a requested progress notice does not overtake events that a slow stream still lacks', () =>
+  test('etcd 15220: a requested progress notification does not overtake pending events on a slow stream', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
       const watch = lab.watch(node, { key: 'a' });
@@ -39,7 +39,7 @@ describe('regressions of watches', () => {
       assert.deepEqual([last.type, last.revision], ['progress', 4]);
     }));
 
-  test('etcd 20291: no progress notice is older than the start of its watch', () =>
+  test('etcd 20291: no progress notification is older than the start of its watch', () =>
     Lab.run(async (lab) => {
       const watch = lab.watch(lab.leader, { key: 'a', from: 6 });
       await lab.until('created', () => watch.received.length === 1);
@@ -53,7 +53,7 @@ describe('regressions of watches', () => {
     }));
 
   // When a member that was cut off got the leader's snapshot, its watches started again at revisions that they had already delivered.
-  test('etcd 15271: a watch on a member that catches up by a snapshot goes on where it was', () =>
+  test('etcd 15271: a watch on a member that catches up from a snapshot resumes where it was', () =>
     Lab.run(async (lab) => {
       const away = must(lab.followers[0]);
       const watch = lab.watch(away, { key: 'a', end: 'z' });
@@ -81,7 +81,7 @@ describe('regressions of watches', () => {
     }, SNAPSHOTS));
 
   // A transaction's keys, written out of order, were in the read buffer twice, and a read of the history returned both.
-  test('etcd 17247: history read while transactions are written tells each change once', () =>
+  test('etcd 17247: reading history during concurrent transactions returns each change once', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
       const watches = [];
@@ -106,7 +106,7 @@ describe('regressions of watches', () => {
     }));
 
   // If watches fell behind on a slow stream, a compaction could remove their events without telling them.
-  test('etcd 17529: of many watches on one slow stream each gets every event, or is told of the compaction', () =>
+  test('etcd 17529: each of many watches on a slow stream gets every event or a compaction error', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
       const shared = lab.watch(node, { key: 'k', end: 'l', id: 1 });
@@ -139,7 +139,7 @@ describe('regressions of watches', () => {
     }));
 
   // When a key was compacted at its deletion, it was dropped from the index.
-  test('etcd 18089: a watch from a compacted deletion on still gets that deletion', () =>
+  test('etcd 18089: a watch that starts at a compacted deletion still gets that deletion', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
       await write(lab, node, 'k', 3);
@@ -156,7 +156,7 @@ describe('regressions of watches', () => {
     }));
 
   // At a start, a deletion without earlier versions of its key was not read back into the index.
-  test('etcd 19179: a deletion at the compacted revision is still told after a restart, and by who got a snapshot', () =>
+  test('etcd 19179: a deletion at the compacted revision is still delivered after a restart or a snapshot restore', () =>
     Lab.run(async (lab) => {
       const away = must(lab.followers[0]);
       lab.isolate(away);
@@ -178,7 +178,7 @@ describe('regressions of watches', () => {
     }, SNAPSHOTS));
 
   // Restoring a snapshot lowered the start revision of watches that begin in the future.
-  test('etcd 20221: a watch from a future revision gets nothing from before it when a snapshot jumps there', () =>
+  test('etcd 20221: a watch from a future revision gets no earlier events after a snapshot restore', () =>
     Lab.run(async (lab) => {
       const away = must(lab.followers[0]);
       await write(lab, lab.leader, 'a', 2);

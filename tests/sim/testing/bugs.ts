@@ -3,7 +3,7 @@ import type { PlantedBug } from './planted.ts';
 /** Typical mistakes in storage and consensus code, made here or elsewhere before. */
 export const BUGS: readonly PlantedBug[] = [
   {
-    name: 'the vote is not written down',
+    name: 'the vote is not persisted',
     file: 'etcd-lite/src/transport/message-codec.ts',
     from: "vote: vote ?? ''",
     to: "vote: ''",
@@ -34,14 +34,14 @@ export const BUGS: readonly PlantedBug[] = [
     to: "  return true;\n    case 'vote':\n      return false;",
   },
   {
-    name: 'a new log segment gets its name without a sync of the folder',
+    name: 'a new log segment is renamed without syncing its directory',
     file: 'etcd-lite/src/wal/wal.ts',
     from: `path);
   await disk.syncFolder(folder);`,
     to: 'path);',
   },
   {
-    name: 'a checkpoint gets its name without a sync of the folder',
+    name: 'a checkpoint is renamed without syncing its directory',
     file: 'etcd-lite/src/checkpoint/checkpoint-file.ts',
     from: 'await this.#disk.syncFolder(this.#folder);',
     to: '',
@@ -53,13 +53,13 @@ export const BUGS: readonly PlantedBug[] = [
     to: '',
   },
   {
-    name: 'folders are made without a sync of the folder above',
+    name: 'directories are created without syncing their parent',
     file: 'etcd-lite/src/shell/start-up.ts',
     from: 'await disk.syncFolder(dirname(path));',
     to: '',
   },
   {
-    name: 'a write torn at its first sector is not cleared away',
+    name: 'a write torn at its first sector is not cleared',
     file: 'etcd-lite/src/wal/recovery.ts',
     from: ' || !isZero(file, offset, file.length)',
     to: '',
@@ -71,7 +71,7 @@ export const BUGS: readonly PlantedBug[] = [
     to: 'this.#replication.proposals.termApplied(metadata.term);',
   },
   {
-    name: 'a leader answers reads without asking whether it still leads',
+    name: 'a leader serves reads without confirming its leadership',
     file: 'raft-consensus/src/leader-reads.ts',
     from: "if (core.config.readOnly === 'lease')",
     to: 'if (leading.reads.round > 0)',
@@ -83,7 +83,7 @@ export const BUGS: readonly PlantedBug[] = [
     to: 'filter(() => true)',
   },
   {
-    name: 'compaction forgets the changes of the very revision that watches may start at',
+    name: 'compaction drops the changes at the compacted revision, where watches may start',
     file: 'etcd-lite/src/core/mvcc/mvcc-store.ts',
     from: 'const keepFrom = firstAtLeast(this.#log, revision);',
     to: 'const keepFrom = firstAtLeast(this.#log, revision + 1);',
@@ -95,7 +95,7 @@ export const BUGS: readonly PlantedBug[] = [
     to: 'if (watcher.nextRevision <= store.compactRevision)',
   },
   {
-    name: 'a slow watch loses the change that it could not take',
+    name: 'a slow watch loses the change that it had no room for',
     file: 'etcd-lite/src/core/mvcc/watch-hub.ts',
     from: 'watcher.nextRevision = revision;',
     to: 'watcher.nextRevision = revision + 1;',
@@ -113,7 +113,7 @@ export const BUGS: readonly PlantedBug[] = [
     to: ' || !this.#isWritable) return;',
   },
   {
-    name: 'a new leader ends leases at once',
+    name: 'a new leader expires leases immediately',
     file: 'etcd-lite/src/shell/lease-expiry.ts',
     from: 'nowMs + restMs(lease) + extraMs',
     to: 'nowMs + 1',

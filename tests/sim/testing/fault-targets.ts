@@ -47,5 +47,5 @@ export function report(t: TestContext, sums: Sums): void {
       `${sums.revisionCount} revisions, ${sums.watchEventCount} watch events, ${sums.keysSearched} keys searched`,
   );
   assert.ok(sums.answeredCount > ANSWERS_MIN, 'there was load');
-  assert.ok(sums.watchEventCount > sums.revisionCount, 'watches were at work');
+  assert.ok(sums.watchEventCount > sums.revisionCount, 'watches received events');
 }

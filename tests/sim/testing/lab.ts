@@ -12,7 +12,7 @@ import { SimNetwork } from '../world/sim-network.ts';
 import { type NodeSettings, type Running, SimNode } from '../world/sim-node.ts';
 import { Timeline } from '../world/timeline.ts';
 
-/** Limit in simulated time. An event that has not happened by then is taken to never happen. */
+/** A timeout in simulated time. An event that has not happened by then is assumed never to happen. */
 const PATIENCE_MS = 20_000;
 
 /** A request and its state. */
@@ -27,7 +27,7 @@ export interface WatchInLab {
   /** The same responses by the watch's id. */
   readonly byId: Map<number, Received[]>;
   readonly session: WatchSession;
-  /** Lets the client take `count` more responses, and then stop reading. */
+  /** Lets the client read `count` more responses, and then stop reading. */
   read(count: number): void;
 }
 
@@ -197,7 +197,7 @@ export class Lab {
 
   /** Resolves when all members have applied the same entries; checks that they have the same state. */
   async untilSame(): Promise<void> {
-    await this.until('all are as far', () => {
+    await this.until('all members have caught up', () => {
       const [first, ...others] = this.nodes.map(({ running }) => running?.member.applied);
       return this.nodes.some(isLeader) && others.every((applied) => applied === first);
     });

@@ -3,10 +3,10 @@ import type { PlantedBug } from './planted.ts';
 const CLUSTER_VIEW = 'etcd-lite/src/shell/membership/cluster-view.ts';
 const WRITE = 'etcd-lite/src/core/write.ts';
 
-/** Typical mistakes with membership changes and with requests of any shape. */
+/** Typical mistakes with membership changes and with complex requests. */
 export const MEMBER_BUGS: readonly PlantedBug[] = [
   {
-    name: 'what a learner has counts as what a voter has',
+    name: "a learner's entries count towards the quorum",
     file: 'raft-consensus/src/leader.ts',
     from: '(id) => leading.progress.get(id)?.match ?? 0);',
     to: '(id) => Math.max(...[id, ...core.conf.learners].map((each) => leading.progress.get(each)?.match ?? 0)));',
@@ -18,13 +18,13 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     to: "if (step.type !== 'remove') voters.delete(step.node);",
   },
   {
-    name: 'a change of members counts as soon as it is proposed',
+    name: 'a membership change takes effect as soon as it is proposed',
     file: 'raft-consensus/src/raft.ts',
     from: "return propose(this.#core, 'conf-change', encodeConfChange(change));",
     to: "const outcome = propose(this.#core, 'conf-change', encodeConfChange(change)); if (outcome === 'accepted') this.#core.conf = nextConf(this.#core.conf, change); return outcome;",
   },
   {
-    name: 'a member that has moved is looked for where it was',
+    name: 'a member that has moved is contacted at its old address',
     file: 'etcd-lite/src/shell/member.ts',
     from: 'if (request.memberUpdate !== null) this.clusterView.changed();',
     to: '',
@@ -42,25 +42,25 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     to: '',
   },
   {
-    name: 'a checkpoint forgets who was removed',
+    name: 'a checkpoint omits the removed members',
     file: 'etcd-lite/src/checkpoint/checkpoint-state.ts',
     from: 'removedMembers: state.members.removed,',
     to: 'removedMembers: [],',
   },
   {
-    name: 'a checkpoint forgets that the store is full',
+    name: 'a checkpoint omits the NOSPACE alarm',
     file: 'etcd-lite/src/checkpoint/checkpoint-state.ts',
     from: 'alarms: [...state.alarms.values()],',
     to: 'alarms: [],',
   },
   {
-    name: 'a full store goes on taking puts',
+    name: 'a full store keeps accepting puts',
     file: 'etcd-lite/src/core/state-machine.ts',
     from: "if (needsSpace(request)) throw new EtcdError('noSpace');",
     to: '',
   },
   {
-    name: 'a request that comes late counts in a later term too',
+    name: 'a late request is applied in a later term',
     file: 'etcd-lite/src/core/state-machine.ts',
     from: 'if (request.term !== term) return undefined;',
     to: '',
@@ -72,7 +72,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     to: 'const response',
   },
   {
-    name: 'a nested transaction compares after the writes before it',
+    name: "a nested transaction's comparisons see earlier writes",
     file: WRITE,
     from: 'responseTxn: run(nested, writes, lessor)',
     to: 'responseTxn: run(planTxn(writes, op.requestTxn), writes, lessor)',
@@ -84,19 +84,19 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     to: 'request.lease',
   },
   {
-    name: 'a lease that ends takes only one of its keys along',
+    name: 'an expired lease deletes only one of its keys',
     file: 'etcd-lite/src/core/state-machine.ts',
     from: 'of lessor.revoke(request.leaseRevoke.ID)) {',
     to: 'of lessor.revoke(request.leaseRevoke.ID).slice(0, 1)) {',
   },
   {
-    name: 'the first event of a piece of a watch response is lost',
+    name: 'the first event of a watch response fragment is lost',
     file: 'etcd-lite/src/services/watch.ts',
     from: 'pieces.push([]);\n      bytes = 0;',
     to: 'pieces.push([]);\n      bytes = 0;\n      continue;',
   },
   {
-    name: 'the last piece of a watch response says that more will come',
+    name: 'the last fragment of a watch response is not marked as the last',
     file: 'etcd-lite/src/services/watch.ts',
     from: 'i < pieces.length - 1',
     to: 'i < pieces.length',
@@ -106,24 +106,24 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
 /** Bugs that only a scenario triggers reliably. `title` is that of the scenario in `transfer.test.ts`. */
 export const SCENARIO_BUGS: readonly (PlantedBug & { readonly title: string })[] = [
   {
-    name: 'a member cannot answer a leader that was added after what it has applied',
+    name: 'a member cannot respond to a leader that was added after its last applied entry',
     file: CLUSTER_VIEW,
     from: 'this.#met.set(raftId, urls);',
     to: '',
     title: 'never heard of',
   },
   {
-    name: 'writes that met a leadership on the move wait for ever when the move fails',
+    name: 'writes that arrive during a leadership transfer hang if the transfer fails',
     file: 'etcd-lite/src/shell/replication/handover.ts',
     from: 'onOver();',
     to: '',
-    title: 'cannot be reached',
+    title: 'to an unreachable member',
   },
   {
-    name: 'a change of members that is over early ends the process',
+    name: 'a membership change that finishes early crashes the process',
     file: 'etcd-lite/src/shell/membership/member-changes.ts',
     from: 'applied.promise.catch(() => undefined);',
     to: '',
-    title: 'keeps a change of members waiting',
+    title: 'delays a membership change',
   },
 ];

@@ -3,7 +3,7 @@ import type { Timeline } from './timeline.ts';
 /** Simulated code has used the real clock, randomness or timers, so the same seed would not repeat the run. */
 export class DeterminismError extends Error {
   constructor(what: string) {
-    super(`SIM-4: simulated code called ${what}, which the seed does not decide`);
+    super(`SIM-4: simulated code called ${what}, which is not controlled by the seed`);
     this.name = 'DeterminismError';
   }
 }

@@ -41,7 +41,7 @@ async function writtenTwice(disk: Disk): Promise<void> {
 }
 
 describe('the simulated disk', () => {
-  test('SIM-2 a crash keeps what was synced, and of the rest whole sectors', async () => {
+  test('SIM-2 a crash keeps synced data, and keeps or loses unsynced data in whole sectors', async () => {
     const seen = new Set<string>();
     for (let seed = 0; seed < 50; seed++) {
       const machine = new Machine(seed);
@@ -62,7 +62,7 @@ describe('the simulated disk', () => {
     assert.ok(seen.size > 10, 'torn in many ways');
   });
 
-  test('SIM-2 everything is lost, or nothing, when the crash is of that kind', async () => {
+  test('SIM-2 a crash can lose all unsynced data or none, depending on the tearing mode', async () => {
     for (const [tearing, kind] of [
       ['all-lost', 1],
       ['none-lost', 2],
@@ -74,7 +74,7 @@ describe('the simulated disk', () => {
     }
   });
 
-  test('SIM-2 of a write that loses its first sector alone the rest is there', async () => {
+  test('SIM-2 a crash can lose only the first sector of a write', async () => {
     const machine = new Machine(1);
     await machine.run(writtenTwice);
     machine.disk.crash('first-lost');
@@ -82,7 +82,7 @@ describe('the simulated disk', () => {
     assert.deepEqual([content[511], content[512], content.at(-1)], [1, 2, 2]);
   });
 
-  test('SIM-2 what a file held before it was cut does not come back', async () => {
+  test('SIM-2 truncated data does not reappear', async () => {
     const machine = new Machine(1);
     await machine.run(writtenTwice);
     await machine.run(async (disk) => {
@@ -96,7 +96,7 @@ describe('the simulated disk', () => {
     assert.deepEqual([content.length, content.lastIndexOf(1)], [BYTES, 99]);
   });
 
-  test('SIM-3 names that were not synced may be gone, those that were stay', async () => {
+  test('SIM-3 unsynced directory entries may be lost, and synced ones are kept', async () => {
     const machine = new Machine(1);
     await machine.run(async (disk) => {
       await disk.makeFolder('/a');
@@ -118,7 +118,7 @@ describe('the simulated disk', () => {
     );
   });
 
-  test('a failed sync makes nothing durable; a full disk takes nothing; the dead get no answer', async () => {
+  test('a failed sync makes nothing durable, a full disk rejects writes, and operations of a dead process never complete', async () => {
     const machine = new Machine(1);
     await machine.run(writtenTwice);
     const again = (disk: Disk): Promise<void> => disk.open('/f').then((file) => file.sync());

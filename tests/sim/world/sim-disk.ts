@@ -5,7 +5,7 @@ import type { ProcessRun, Timeline } from './timeline.ts';
 
 export type DiskOperation = 'open' | 'read' | 'write' | 'sync' | 'rename' | 'remove' | 'sync-folder';
 
-/** The present behaviour of the disk, which the nemesis changes. */
+/** The current behaviour of the disk, which the nemesis changes. */
 export interface DiskBehaviour {
   /** Writes fail because the disk is full. */
   isFull: boolean;
@@ -52,7 +52,7 @@ export class SimDisk {
   readonly #random: Random;
   #names: Names = new Map();
   readonly #durableNames: Names = new Map();
-  /** Changes of names that are not durable yet, in order. */
+  /** Directory changes that are not durable yet, in order. */
   #pending: NameChange[] = [];
 
   constructor(timeline: Timeline, random: Random) {
@@ -60,7 +60,7 @@ export class SimDisk {
     this.#random = random;
   }
 
-  /** In each folder the last changes of names are lost. Earlier ones stay, as with a journal. */
+  /** In each directory, the most recent changes are lost and earlier ones are kept, as with a journal. */
   crash(tearing: Tearing): void {
     for (const inode of new Set([...this.#names.values(), ...this.#durableNames.values()]))
       inode?.crash(this.#random, tearing);
@@ -71,7 +71,7 @@ export class SimDisk {
         change.apply(this.#durableNames);
     }
     this.#pending = [];
-    // A folder that is lost takes its files with it.
+    // Losing a directory also loses its files.
     for (const path of [...this.#durableNames.keys()].toSorted()) {
       const parent = dirname(path);
       if (parent !== '/' && !this.#durableNames.has(parent)) this.#durableNames.delete(path);

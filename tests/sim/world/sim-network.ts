@@ -13,7 +13,7 @@ import { RpcError, StatusCode } from '@kubelab/rpc';
 import type { Message, SnapshotMessage } from 'raft-consensus';
 import type { ProcessRun, Timeline } from './timeline.ts';
 
-/** The present behaviour of the network. */
+/** The current behaviour of the network. */
 export interface NetworkBehaviour {
   lossRate: number;
   duplicationRate: number;
@@ -64,7 +64,7 @@ export interface NetworkOptions {
 const LATENCY_MS = 0.3;
 const STALL_MS = 3000;
 
-/** The network between the members. Messages pass through the real codec and then suffer from the present conditions. */
+/** The network between the members. Messages pass through the real codec and are then subject to the current faults. */
 export class SimNetwork {
   readonly behaviour: NetworkBehaviour = {
     lossRate: 0,
@@ -172,7 +172,7 @@ export class SimNetwork {
     }
   }
 
-  /** Delivers to a member, which may refuse the stream. */
+  /** Delivers to a member, which may reject the stream. */
   #deliver(way: Way, what: string, stallMs: number, fn: (endpoint: Endpoint) => void): void {
     const { run, sender, options, url, to } = way;
     const there = this.#at(url)?.run.node ?? url;
@@ -286,7 +286,7 @@ export class SimNetwork {
   }
 }
 
-/** The connection from one run of a member to another member, at whatever address that is. */
+/** The connection from one run of a member to another member, whatever its address. */
 interface Way {
   readonly run: ProcessRun;
   readonly sender: Sender;

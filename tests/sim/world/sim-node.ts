@@ -31,7 +31,7 @@ export interface NodeSettings {
   readonly walSegmentBytes: number;
   /** Default: more than any run needs. */
   readonly quotaBytes?: number;
-  /** Size of one piece of a fragmented watch response; default: the store's. */
+  /** Size of one fragment of a fragmented watch response; default: the store's. */
   readonly fragmentBytesMax?: number;
   /** Default: both off, because membership only changes where a test does it. */
   readonly strictReconfig?: boolean;
@@ -39,7 +39,7 @@ export interface NodeSettings {
 }
 
 export interface NodeEvents {
-  /** Called when the process ends by itself: a failed disk, or a broken invariant. */
+  /** Called when the process exits on its own, after a disk failure or an invariant violation. */
   onFatal(node: SimNode, msg: string, error: unknown): void;
   onStartFailed(node: SimNode, error: unknown): void;
   onStarted(node: SimNode): void;
@@ -58,12 +58,12 @@ export interface Running {
   readonly auth: ReturnType<typeof authService>;
 }
 
-/** The answers to other members' calls, by RPC. */
+/** The responses to other members' calls, by RPC. */
 type Answers = Readonly<Record<string, (request: never) => Promise<object>>>;
 
 const CLUSTER_TOKEN = 'sim';
 
-/** One machine: a disk that stays, and a process that is started and stopped. */
+/** One machine: a persistent disk, and a process that can be started and stopped. */
 export class SimNode implements Endpoint {
   readonly name: string;
   readonly disk: SimDisk;
@@ -76,7 +76,7 @@ export class SimNode implements Endpoint {
   isDamaged = false;
   /** The damage was detected, and the machine must not return with this data. */
   isRetired = false;
-  /** It has been a member with the data on its disk. */
+  /** Its disk has the data of a cluster member. */
   hasData = false;
   /** Its last known Raft id. A member that lost its data gets another one. */
   id: string;
@@ -170,7 +170,7 @@ export class SimNode implements Endpoint {
     Object.assign(this.disk.behaviour, { isFull: false, failsSync: false, slowness: 1 });
   }
 
-  /** Ends the process regularly: leadership is handed over, and written data stays. */
+  /** Stops the process gracefully: leadership is transferred, and written data is kept. */
   async stop(): Promise<void> {
     const run = this.#run;
     await this.running?.member.membershipManager.handover.toTransferee();
@@ -232,7 +232,7 @@ export class SimNode implements Endpoint {
     return answer(request as never);
   }
 
-  /** To be called when a broken connection is noticed. */
+  /** Called when a broken connection is noticed. */
   peerDisconnected(id: string): void {
     this.running?.member.leadership.peerDisconnected(id);
   }

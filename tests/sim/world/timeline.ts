@@ -23,12 +23,12 @@ interface Scheduled extends Omit<Happening, 'node'> {
   readonly fn: () => void;
 }
 
-/** The real `setImmediate`. Between two events only promises that have settled may continue. */
+/** The real `setImmediate`, which lets pending promises settle between two events. */
 const { setImmediate: realSetImmediate } = globalThis;
 
 /**
- * The only queue of the simulated world. All events happen in the order of their due time, and then of their scheduling. Between two events
- * all promises settle, so the whole order depends on the seed only.
+ * The event queue of the simulated world. All events happen in the order of their due time, and then of their scheduling. Between two
+ * events all promises settle, so the whole order depends on the seed only.
  */
 export class Timeline {
   #nowMs = 0;

@@ -22,7 +22,9 @@ function optionsOf(pairs: readonly string[]): Map<string, string> {
   for (const pair of pairs) {
     const [name = '', value, ...more] = pair.split('=');
     if (value === undefined || more.length > 0 || options.has(name)) {
-      throw new UsageError(`--auth-token: ${pair} is not one more name=value`);
+      throw new UsageError(
+        `--auth-token: option "${pair}" must be name=value, and each name may appear only once`,
+      );
     }
     options.set(name, value);
   }

@@ -98,7 +98,7 @@ function call(headers: Readonly<Record<string, string>>, clientCommonName?: stri
 }
 const put: Body = { put: { key: bytesOf('k') } };
 
-describe('who asks', () => {
+describe('identifying the caller', () => {
   let world: World;
   let token: string;
   beforeEach(async () => {
@@ -106,7 +106,7 @@ describe('who asks', () => {
     token = (await world.gate.authenticate({ name: 'u', password: 'u' })).token ?? '';
   });
 
-  test('is told by the token, under any of its names', async () => {
+  test('accepts a token under any of its metadata names', async () => {
     const { revision } = world.gate.store;
     for (const headers of [{ token }, { authorization: token }, { authorization: `Bearer ${token}` }])
       assert.deepEqual(await world.gate.identify(call(headers)), { username: 'u', authRevision: revision });
@@ -116,7 +116,7 @@ describe('who asks', () => {
     assert.equal(await world.gate.identify(call({})), undefined);
   });
 
-  test('is not asked while auth is off, and no token outlives that (AUTH-4)', async () => {
+  test('AUTH-4 requires no user while auth is off, and turning auth off invalidates all tokens', async () => {
     world.log({ disable: {} });
     assert.equal(await world.gate.identify(call({ token: 'abc.1' })), undefined);
     await assert.rejects(world.gate.authenticate({ name: 'u', password: 'u' }), /is not enabled/);
@@ -124,7 +124,7 @@ describe('who asks', () => {
     await assert.rejects(world.gate.identify(call({ token })), /invalid auth token/);
   });
 
-  test('AUTH-4 is unknown again after the user has another password, is gone, or a snapshot came', async () => {
+  test("AUTH-4 invalidates a token after a password change, the user's deletion, or a snapshot restore", async () => {
     world.log({ userChangePassword: { name: 'u', hashedPassword: base64('new') } });
     await assert.rejects(world.gate.identify(call({ token })), /invalid auth token/);
     await assert.rejects(world.gate.authenticate({ name: 'u', password: 'u' }), /authentication failed/);
@@ -136,14 +136,14 @@ describe('who asks', () => {
     await assert.rejects(world.gate.identify(call({ token: third })), /invalid auth token/);
   });
 
-  test('a token that another member gave is waited for', async () => {
+  test('waits for the log entry of a token that another member issued', async () => {
     const index = world.applied + 1;
     world.behind.push(() => world.log({ authenticate: { name: 'u', tokenPrefix: 'elsewhere' } }));
     const who = await world.gate.identify(call({ token: `elsewhere.${index}` }));
     assert.equal(who?.username, 'u');
   });
 
-  test("is told by a verified certificate where it counts, but not by the gateway's, nor before a token", async () => {
+  test("uses a verified client certificate, unless it is the gateway's or the call has a token", async () => {
     const trusting = new World('simple', true);
     assert.equal((await trusting.gate.identify(call({}, 'u')))?.username, 'u');
     assert.equal(await trusting.gate.identify(call({ 'grpcgateway-accept': '*/*' }, 'u')), undefined);
@@ -151,7 +151,7 @@ describe('who asks', () => {
     assert.equal(await world.gate.identify(call({}, 'u')), undefined);
   });
 
-  test('root and user are told apart, and nobody from both', async () => {
+  test('distinguishes root, ordinary users and anonymous callers', async () => {
     const root = (await world.gate.authenticate({ name: 'root', password: 'root' })).token ?? '';
     await world.gate.requireRoot(call({ token: root }));
     await world.gate.requireUser(call({ token }));
@@ -161,8 +161,8 @@ describe('who asks', () => {
   });
 });
 
-describe('a password', () => {
-  test('that is wrong, of nobody, or of a user without one, gives no token', async () => {
+describe('password login', () => {
+  test('issues no token for a wrong password, an unknown user or a user without a password', async () => {
     const { gate } = new World();
     for (const [name, password] of [
       ['u', 'x'],
@@ -174,7 +174,7 @@ describe('a password', () => {
       });
   });
 
-  test('of a user who has none is refused in other words, as in etcd', async () => {
+  test("uses etcd's separate error message for a user without a password", async () => {
     const world = new World();
     world.log({ userAdd: { name: 'cn', options: { noPassword: true } } });
     await assert.rejects(world.gate.authenticate({ name: 'cn', password: 'x' }), {
@@ -182,7 +182,7 @@ describe('a password', () => {
     });
   });
 
-  test('AUTH-4 that is changed while it is compared gives no token', async () => {
+  test('AUTH-4 issues no token if the password changes while it is being checked', async () => {
     const world = new World();
     world.passwords.meanwhile = () => {
       world.passwords.meanwhile = () => undefined;
@@ -192,8 +192,8 @@ describe('a password', () => {
   });
 });
 
-describe('a write on the way while users change', () => {
-  test('AUTH-3 is tried again under the new revision, and refused if the user may not any more', async () => {
+describe('a write that is in flight while users change', () => {
+  test('AUTH-3 is retried with the new auth revision, and rejected if the user has lost permission', async () => {
     const world = new World();
     const { token = '' } = await world.gate.authenticate({ name: 'u', password: 'u' });
     world.before = () => world.log({ roleAdd: { name: 'other' } });
@@ -204,7 +204,7 @@ describe('a write on the way while users change', () => {
     assert.equal(world.machine.store.revision, 2);
   });
 
-  test('AUTH-3 is left to the client where a signed token stays at the old revision', async () => {
+  test('AUTH-3 is not retried if its JWT has the old auth revision', async () => {
     const world = new World('jwt');
     const { token = '' } = await world.gate.authenticate({ name: 'u', password: 'u' });
     await world.gate.propose(put, call({ token }));
@@ -214,7 +214,7 @@ describe('a write on the way while users change', () => {
     });
   });
 
-  test('is refused where auth was turned on meanwhile and nobody said who asks', async () => {
+  test('is rejected if it is anonymous and auth was enabled in the meantime', async () => {
     const world = new World();
     world.log({ disable: {} });
     world.before = () => world.log({ enable: {} });

@@ -26,10 +26,7 @@ export interface Credentials {
 export interface GatedMember {
   readonly machine: { readonly state: { readonly auth: AuthStore } };
   readonly applied: number;
-  /**
-   * The last log entry that was there when this member started. How long ago entries up to it were written is
-   * unknown.
-   */
+  /** The index of the last log entry at startup. The age of entries up to this one is unknown. */
   readonly foundTo: number;
   readonly options: { readonly log: Logger };
   linearize(): Promise<void>;
@@ -41,8 +38,8 @@ type Body = Omit<Init<InternalRequest>, 'proposer' | 'id' | 'term'>;
 export const NO_PASSWORD_TEXT = 'auth: authentication failed, password was given for no password user';
 
 /**
- * Identifies the user of a request and attaches the name to what is proposed. Whether the user may do it is decided
- * later: in `apply`, or where local state is read.
+ * Identifies the user of a request and adds the user's name to the proposal. Authorization happens later: in `apply`, or where local state
+ * is read.
  */
 export class AuthGate {
   readonly #member: GatedMember;
@@ -78,7 +75,7 @@ export class AuthGate {
     return known;
   }
 
-  /** As `identify`, for checks that report a missing user themselves. */
+  /** Like `identify`, for checks that report a missing user themselves. */
   async who(call: Credentials | undefined): Promise<AuthInfo> {
     return (await this.identify(call)) ?? NOBODY;
   }
@@ -105,8 +102,8 @@ export class AuthGate {
         return await this.#member.propose(header === undefined ? body : { ...body, header });
       } catch (error) {
         if (!(error instanceof EtcdError) || error.reason !== 'authOldRevision') throw error;
-        // Users or roles changed while the request was under way. A user that still exists may try again; the auth
-        // revision in a signed token never changes.
+        // Users or roles changed while the request was in flight. A user that still exists may try again; the auth revision in a signed
+        // token never changes.
         const now = await this.identify(call);
         if (now === undefined || now.authRevision <= (header?.authRevision ?? 0)) throw error;
         header = now;
@@ -114,7 +111,7 @@ export class AuthGate {
     }
   }
 
-  /** The user for proposals of the member itself while auth is on. */
+  /** The user for the member's own proposals while auth is on. */
   asRoot(): AuthInfo | null {
     return this.isEnabled ? { username: ROOT, authRevision: this.store.revision } : null;
   }
@@ -135,7 +132,7 @@ export class AuthGate {
       }
       const authenticate = { name, tokenPrefix: tokens.newPrefix() };
       const response: { token?: string } = await this.#member.propose({ auth: { authenticate } });
-      // If users have changed during the comparison, the hash may be outdated, and the password is compared again.
+      // If users changed during the comparison, the hash may be stale, so compare the password again.
       if (this.store.revision === revision)
         return { ...response, token: await tokens.issue(name, revision, response.token ?? '') };
     }
@@ -149,7 +146,7 @@ export class AuthGate {
     const { tokens } = this.#options;
     if (change.authenticate !== null) {
       const { token = '' } = applied.response as { token?: string };
-      // A token that was issued before the start may have expired meanwhile, and must not become valid again (AUTH-4).
+      // A token that was issued before the start may have expired in the meantime, and must not become valid again (AUTH-4).
       const isNew = this.#member.applied > this.#member.foundTo;
       if (isNew && change.authenticate.tokenPrefix !== '') tokens.assigned(token, change.authenticate.name);
     }
@@ -158,7 +155,7 @@ export class AuthGate {
     if (change.disable !== null) tokens.forgetAll();
   }
 
-  /** The state was replaced, and it is unknown which passwords have changed meanwhile. */
+  /** The state was replaced, and it is unknown which passwords have changed in the meantime. */
   restored(): void {
     this.#options.tokens.forgetAll();
   }

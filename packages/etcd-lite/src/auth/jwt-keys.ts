@@ -15,12 +15,12 @@ export function jwtOptions(options: ReadonlyMap<string, string>): Omit<JwtOption
   const algorithm = options.get('sign-method') ?? '';
   if (!ALGORITHM.test(algorithm)) {
     throw new UsageError(
-      `--auth-token: ${algorithm || 'no'} sign-method, want RS256, ES256, EdDSA, HS256, …`,
+      `--auth-token: unsupported sign-method "${algorithm}", want RS256, ES256, EdDSA, HS256, …`,
     );
   }
   const ttl = options.get('ttl') ?? '';
   const ttlMs = ttl === '' ? TTL_MS : parseDuration(ttl);
-  if (ttlMs === undefined) throw new UsageError(`--auth-token: ttl=${ttl} is no duration`);
+  if (ttlMs === undefined) throw new UsageError(`--auth-token: ttl=${ttl} is not a valid duration`);
   return { algorithm, ttlMs, ...keys(algorithm, options.get('priv-key'), options.get('pub-key')) };
 }
 

@@ -45,7 +45,7 @@ describe('signed tokens', () => {
     ['HS256', 'priv-key=@secret'],
   ] as const;
   for (const [algorithm, keys] of kinds)
-    test(`${algorithm}: say who it is and under which auth revision, until they run out`, async () => {
+    test(`${algorithm}: carry the user and the auth revision until they expire`, async () => {
       const tokens = provider(`jwt,${keys},sign-method=${algorithm},ttl=10s`);
       const token = await tokens.issue('u', 7, '');
       assert.deepEqual(await tokens.identify(token, 9), { username: 'u', authRevision: 7 });
@@ -54,7 +54,7 @@ describe('signed tokens', () => {
       assert.equal(await tokens.identify(token, 9), undefined);
     });
 
-  test('a member with the public key alone knows them, but gives none', async () => {
+  test('a member with only the public key verifies tokens but cannot issue them', async () => {
     const signer = provider('jwt,priv-key=@rsa.key,sign-method=RS256');
     const verifier = provider('jwt,pub-key=@rsa.pub,sign-method=RS256');
     const token = await signer.issue('u', 7, '');
@@ -66,22 +66,25 @@ describe('signed tokens', () => {
 
   const secret = randomBytes(64);
   const forged: readonly (readonly [string, () => Promise<string> | string])[] = [
-    ['no token at all', () => 'simple.7'],
-    ['an unsigned one', () => `${base64({ alg: 'none' })}.${base64({ username: 'root', revision: 7 })}.`],
-    ['one by another key', () => provider('jwt,priv-key=@rsa.key,sign-method=PS256').issue('root', 7, '')],
+    ['not a token', () => 'simple.7'],
+    ['an unsigned token', () => `${base64({ alg: 'none' })}.${base64({ username: 'root', revision: 7 })}.`],
+    [
+      'a token signed with another key',
+      () => provider('jwt,priv-key=@rsa.key,sign-method=PS256').issue('root', 7, ''),
+    ],
     [
       // A known attack: the public key, which is not secret, used as the secret of another algorithm.
-      'one by another algorithm',
+      'a token signed with another algorithm',
       () => new SignJWT({ username: 'root', revision: 7 }).setProtectedHeader({ alg: 'HS256' }).sign(secret),
     ],
   ];
   for (const [name, make] of forged)
-    test(`are not taken: ${name}`, async () => {
+    test(`rejects ${name}`, async () => {
       const tokens = provider('jwt,priv-key=@rsa.key,sign-method=RS256');
       assert.equal(await tokens.identify(await make(), 9), undefined);
     });
 
-  test('are not taken without a name or a revision', async () => {
+  test('rejects a token without a user name or a revision', async () => {
     const tokens = provider('jwt,priv-key=@ec.key,sign-method=ES256');
     const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     writeFileSync(file('x.key'), key.privateKey.export({ type: 'pkcs8', format: 'pem' }));
@@ -97,22 +100,22 @@ describe('signed tokens', () => {
 describe('--auth-token', () => {
   const wrong: readonly (readonly [string, RegExp])[] = [
     ['magic', /want simple or jwt/],
-    ['jwt', /no sign-method/],
-    ['jwt,sign-method=none,priv-key=@rsa.key', /none sign-method/],
+    ['jwt', /unsupported sign-method ""/],
+    ['jwt,sign-method=none,priv-key=@rsa.key', /unsupported sign-method "none"/],
     ['jwt,sign-method=RS256', /needs a pub-key or a priv-key/],
     ['jwt,sign-method=HS256', /needs a priv-key/],
     ['jwt,sign-method=RS256,priv-key=@nothing', /ENOENT/],
     ['jwt,sign-method=RS256,priv-key=@rsa.pub', /rsa\.pub/],
     ['jwt,sign-method=RS256,priv-key=@rsa.key,pub-key=@other.pub', /is not the public key of/],
     ['jwt,sign-method=ES256,priv-key=@rsa.key', /needs a key of type ec/],
-    ['jwt,sign-method=RS256,priv-key=@rsa.key,ttl=soon', /soon is no duration/],
-    ['jwt,sign-method=RS256,sign-method=RS256', /is not one more name=value/],
-    ['jwt,sign-method', /is not one more name=value/],
+    ['jwt,sign-method=RS256,priv-key=@rsa.key,ttl=soon', /soon is not a valid duration/],
+    ['jwt,sign-method=RS256,sign-method=RS256', /must be name=value/],
+    ['jwt,sign-method', /must be name=value/],
   ];
   for (const [flag, message] of wrong)
-    test(`${flag} is refused`, () => assert.throws(() => provider(flag), { name: 'UsageError', message }));
+    test(`${flag} is rejected`, () => assert.throws(() => provider(flag), { name: 'UsageError', message }));
 
-  test('nothing: nobody gets a token', () => {
+  test('an empty value disables tokens', () => {
     assert.throws(() => provider('').issue('u', 1, ''), {
       message: 'etcdserver: authentication failed, invalid user ID or password',
     });

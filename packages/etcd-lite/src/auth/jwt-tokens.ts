@@ -16,7 +16,7 @@ export interface JwtOptions {
 
 /**
  * Signed tokens, which contain the name, the auth revision and the expiry time, so that no member has to store them. A token of an older
- * auth revision is refused (`revision of auth store is old`), and the client has to log in again.
+ * auth revision is rejected (`revision of auth store is old`), and the client has to log in again.
  */
 export class JwtTokens implements TokenProvider {
   readonly #options: JwtOptions;
@@ -53,7 +53,7 @@ export class JwtTokens implements TokenProvider {
       if (typeof username !== 'string' || typeof revision !== 'number') return undefined;
       return Number.isSafeInteger(revision) ? { username, authRevision: revision } : undefined;
     } catch (error) {
-      // Whatever the error is, the token is not one of this cluster.
+      // Whatever the error is, this cluster did not issue the token.
       if (error instanceof errors.JOSEError) return undefined;
       throw error;
     }

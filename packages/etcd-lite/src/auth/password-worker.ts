@@ -1,7 +1,7 @@
 import { parentPort } from 'node:worker_threads';
 import { compareSync, hashSync } from 'bcryptjs';
 
-/** The thread of `passwords.ts`, which computes the hashes because each takes tens of milliseconds. */
+/** The worker thread of `passwords.ts`. Hashes are computed here because each takes tens of milliseconds. */
 export interface PasswordJob {
   readonly id: number;
   readonly password: string;

@@ -8,7 +8,7 @@ const passwords = new BcryptPasswords({ clock: realClock, cost: 4 });
 after(() => passwords.stop());
 
 describe('passwords', () => {
-  test('are known by their hash, which is another one each time and costs what was asked', async () => {
+  test('match their hash, which is salted and has the configured cost', async () => {
     const [one, two] = await Promise.all([passwords.hash('secret'), passwords.hash('secret')]);
     assert.notEqual(one, two);
     assert.match(one, /^\$2[aby]\$04\$/);
@@ -16,19 +16,19 @@ describe('passwords', () => {
     assert.equal(await passwords.matches('Secret', bytesOf(one)), false);
   });
 
-  test("are known by a hash of another's making, of either kind", async () => {
+  test('match hashes of both variants from other bcrypt implementations', async () => {
     const hash = '$2a$06$m0CrhHm10qJ3lXRY.5zDGO3rS2KdeeWLuGmsfGlMfOxih58VYVfxe';
     assert.equal(await passwords.matches('a', bytesOf(hash)), true);
     assert.equal(await passwords.matches('a', bytesOf(hash.replace('2a', '2b'))), true);
     assert.equal(await passwords.matches('b', bytesOf(hash)), false);
   });
 
-  test('do not match where there is no hash, or none of bcrypt', async () => {
+  test('do not match a missing hash or one that is not bcrypt', async () => {
     assert.equal(await passwords.matches('', new Uint8Array()), false);
     assert.equal(await passwords.matches('x', bytesOf('x')), false);
   });
 
-  test('are refused where bcrypt would overlook their end, in the words of etcd', async () => {
+  test("are rejected with etcd's message if bcrypt would truncate them", async () => {
     await passwords.hash('x'.repeat(72));
     await assert.rejects(passwords.hash('x'.repeat(73)), {
       message: 'bcrypt: password length exceeds 72 bytes',
@@ -36,7 +36,7 @@ describe('passwords', () => {
     await assert.rejects(passwords.hash('ü'.repeat(37)), { message: /exceeds 72/ });
   });
 
-  test('are hashed beside the event loop', async () => {
+  test('are hashed without blocking the event loop', async () => {
     const costly = new BcryptPasswords({ clock: realClock, cost: 11 });
     let turns = 0;
     let isDone = false;
@@ -51,7 +51,7 @@ describe('passwords', () => {
     assert.ok(turns > 100, `${turns} turns`);
   });
 
-  test('too many at once are refused', async () => {
+  test('rejects requests when too many are queued', async () => {
     const busy = new BcryptPasswords({ clock: realClock, cost: 4 });
     const asked = await Promise.allSettled(Array.from({ length: 300 }, () => busy.hash('x')));
     const refused = asked.filter((each) => each.status === 'rejected');
@@ -60,7 +60,7 @@ describe('passwords', () => {
     busy.stop();
   });
 
-  test('under way when it is stopped, are refused', async () => {
+  test('rejects pending requests when it is stopped', async () => {
     const ending = new BcryptPasswords({ clock: realClock, cost: 12 });
     const hashing = assert.rejects(ending.hash('x'), { message: 'etcdserver: server stopped' });
     ending.stop();

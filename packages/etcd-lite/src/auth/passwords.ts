@@ -21,7 +21,7 @@ export interface BcryptOptions {
 const PASSWORD_BYTES_MAX = 72;
 /** Any client may send passwords, so the queue is limited. */
 const WAITING_MAX = 256;
-/** The thread takes some megabytes, so it is ended after this time without work. */
+/** The thread uses several megabytes, so it is stopped after being idle for this long. */
 const IDLE_MS = 10_000;
 
 /** Runs bcrypt in a thread of its own, one password at a time, so that heartbeats and other clients' requests do not have to wait. */

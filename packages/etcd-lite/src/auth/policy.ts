@@ -1,6 +1,6 @@
 /**
- * The role that an RPC needs, by its path, where that does not depend on the request. RPCs that are missing here
- * check their requests: for keys and leases in `services/` and `apply`, for users and roles in `apply`.
+ * The role that each RPC requires regardless of its request, keyed by path. Other RPCs are authorized per request: keys and leases in
+ * `services/` and `apply`, users and roles in `apply`.
  */
 export const POLICY: Readonly<Record<string, 'root' | 'user'>> = {
   '/etcdserverpb.Cluster/MemberAdd': 'root',

@@ -19,8 +19,7 @@ export interface SimpleTokensOptions {
  * log, so a client may continue at another member. Tokens are kept in memory only: after a restart or a snapshot, clients have to log in
  * again.
  * Invariants
- *   AUTH-4  a token belongs to one user, and is worthless once that user is gone, has another password, or has not
- *           used it for its time to live
+ *   AUTH-4  a token belongs to one user, and becomes invalid when the user is deleted, the password changes, or it is unused for its TTL
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions;
@@ -34,7 +33,7 @@ export class SimpleTokens implements TokenProvider {
   newPrefix(): string {
     let prefix = '';
     while (prefix.length < PREFIX_LENGTH) {
-      // Bytes beyond the last multiple are skipped, because some letters would otherwise be more frequent than others.
+      // Skip bytes above the last multiple of the alphabet's size, which would make some letters more likely than others.
       for (const byte of this.#options.random.bytes(PREFIX_LENGTH))
         if (byte < UNBIASED_BELOW) prefix += LETTERS[byte % LETTERS.length];
     }
@@ -60,7 +59,7 @@ export class SimpleTokens implements TokenProvider {
   }
 
   assigned(text: string, username: string): void {
-    assert(!this.#tokens.has(text), 'AUTH-4', 'a token was given twice');
+    assert(!this.#tokens.has(text), 'AUTH-4', 'a token was issued twice');
     this.#dropExpired();
     this.#remember(text, username);
   }

@@ -5,17 +5,17 @@ import type { AuthInfo } from '../wire.ts';
  * Issues tokens after the password was checked, and identifies users by them in later calls: etcd's `TokenProvider` (server/auth/store.go).
  */
 export interface TokenProvider {
-  /** The beginning of a token, which the index of its log entry completes; '' if tokens do not depend on the log. */
+  /** A token's prefix, to which the index of its log entry is appended. Empty if tokens do not depend on the log. */
   newPrefix(): string;
-  /** Returns the token for a user whose password was right. `assigned` is the token as completed by the log entry. */
+  /** Returns the token for a user whose password was correct. `assigned` is the token as completed by the log entry. */
   issue(username: string, authRevision: number, assigned: string): Promise<string>;
-  /** Returns the user of a token, or undefined if it is not valid. `authRevision` is the present one. */
+  /** Returns the user of a token, or undefined if it is not valid. `authRevision` is the current auth revision. */
   identify(token: string, authRevision: number): Promise<AuthInfo | undefined>;
   /** The log entry that issued the token; undefined if there is none. */
   entryOf(token: string): number | undefined;
   /** Notes that the log assigned the token to the user. */
   assigned(token: string, username: string): void;
-  /** To be called when the user was deleted or has another password. */
+  /** Called when the user was deleted or the password changed. */
   forgetUser(username: string): void;
   /** Called when auth was turned off, or the state was replaced by a snapshot. */
   forgetAll(): void;

@@ -52,7 +52,7 @@ const numbered = (count: number, valueBytes: number): [string, string][] =>
   Array.from({ length: count }, (_, i) => [`key-${String(i).padStart(8, '0')}`, 'v'.repeat(valueBytes)]);
 
 describe('bbolt files', () => {
-  test('what was written is read back: any buckets, keys, values', async () => {
+  test('reads back any buckets, keys and values that were written', async () => {
     const name = fc.stringMatching(/^[a-z]{1,12}$/);
     const text = fc.oneof(
       { weight: 5, arbitrary: fc.string({ maxLength: 40, unit: 'grapheme' }) },
@@ -76,7 +76,7 @@ describe('bbolt files', () => {
     );
   });
 
-  test('trees of several levels, keys larger than a page, and empty buckets', async () => {
+  test('handles multi-level trees, keys larger than a page, and empty buckets', async () => {
     const large: [string, string][] = Array.from({ length: 40 }, (_, i) => [
       `${i + 10}${'k'.repeat(5000)}`,
       '',
@@ -86,7 +86,7 @@ describe('bbolt files', () => {
     assert.deepEqual(await read(file), { deep: buckets.deep, empty: [], large });
   });
 
-  test('the first bytes are as bbolt lays them out', () => {
+  test("the start of the file has bbolt's layout", () => {
     const file = bytesOf({ key: [['a', 'b']] });
     // Two meta pages, the freelist, and the root bucket with the only other bucket inside.
     assert.equal(file.length, 4 * PAGE_BYTES);
@@ -97,11 +97,11 @@ describe('bbolt files', () => {
     const meta = decodeMeta(file);
     assert.deepEqual(meta, { pageBytes: 4096, root: 3, freelist: 2n, pageCount: 4, txid: 2n });
     assert.deepEqual(readPageHeader(file, 3 * PAGE_BYTES), { id: 3, type: 2, count: 1, overflow: 0 });
-    // A test vector of FNV's authors.
+    // A test vector from the authors of FNV.
     assert.equal(fnv64a(Buffer.from('foobar')), 0x85944171f73967e8n);
   });
 
-  test('the newer of the two meta pages counts, and the older one where that is damaged', async () => {
+  test('uses the newer meta page, or the older one if the newer is damaged', async () => {
     const file = bytesOf({ key: [['a', 'b']] });
     for (const damaged of [0, PAGE_BYTES]) {
       const copy = Buffer.from(file);
@@ -118,7 +118,7 @@ describe('bbolt files', () => {
     await assert.rejects(open(Buffer.alloc(PAGE_BYTES * 4)), /not a bbolt file/);
   });
 
-  test('BOLT-1 a damaged tree is noticed, and the message says where', async () => {
+  test('BOLT-1 detects a damaged tree and reports the location', async () => {
     const file = bytesOf({ key: numbered(500, 100) });
     const { root } = must(decodeMeta(file) as { root: number });
     const first = 3 * PAGE_BYTES;
@@ -127,10 +127,10 @@ describe('bbolt files', () => {
       [
         'a page with another id',
         (copy) => copy.writeUInt8(9, first),
-        /page 3 at offset 12288: it says that it is page 9/,
+        /page 3 at offset 12288: its header has the page id 9/,
       ],
       [
-        'a page of no known type',
+        'a page of an unknown type',
         (copy) => copy.writeUInt16LE(64, first + 8),
         /neither a branch nor a leaf \(type 40\)/,
       ],
@@ -139,11 +139,15 @@ describe('bbolt files', () => {
         (copy) => copy.writeUInt16LE(60_000, first + 10),
         /60000 elements do not fit/,
       ],
-      ['pages beyond the end', (copy) => copy.writeUInt32LE(60_000, first + 12), /goes on for 60000 pages/],
+      [
+        'pages beyond the end',
+        (copy) => copy.writeUInt32LE(60_000, first + 12),
+        /60000 overflow pages extend past the end/,
+      ],
       [
         'a value beyond its page',
         (copy) => copy.writeUInt32LE(5000, first + 28),
-        /element 0 reaches beyond its page/,
+        /element 0 extends beyond its page/,
       ],
       [
         'keys out of order',
@@ -169,11 +173,11 @@ describe('bbolt files', () => {
     }
     await assert.rejects(
       open(file.subarray(0, file.length - 1)),
-      /the file is cut off: it should have \d+ bytes/,
+      /the file is truncated: it should have \d+ bytes/,
     );
   });
 
-  test('BOLT-1 whatever byte is wrong: the file is read as it is, or refused; nothing else happens', async () => {
+  test('BOLT-1 a file with any one corrupted byte is either readable or reported as damaged', async () => {
     const file = bytesOf({ key: numbered(120, 60), meta: [['a', 'b']] });
     await fc.assert(
       fc.asyncProperty(fc.nat(file.length - 1), fc.integer({ min: 1, max: 255 }), async (at, flip) => {

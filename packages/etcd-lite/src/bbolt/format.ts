@@ -1,7 +1,7 @@
 /**
- * The file format of bbolt, etcd's database: a B+tree in pages of one size, changed by copying pages, and two "meta" pages at the
- * beginning, of which the newer valid one counts. All numbers are little-endian (bbolt writes structs as they are in memory, and etcd does
- * not run on big-endian machines).
+ * The file format of bbolt, etcd's database: a copy-on-write B+tree of fixed-size pages. The file starts with two meta pages, and the newer
+ * valid one is used. All numbers are little-endian, because bbolt writes structs in memory layout and etcd does not run on big-endian
+ * machines.
  */
 export const MAGIC = 0xed0cdaed;
 export const VERSION = 2;
@@ -80,7 +80,7 @@ export function decodeMeta(page: Buffer): Meta | string {
   const at = PAGE_HEADER_BYTES;
   if (page.readUInt32LE(at) !== MAGIC) return 'this is not a bbolt file (wrong magic number)';
   const version = page.readUInt32LE(at + 4);
-  if (version !== VERSION) return `format version ${version} is not known here, only ${VERSION}`;
+  if (version !== VERSION) return `unsupported format version ${version}, expected ${VERSION}`;
   if (page.readBigUInt64LE(CHECKSUM_AT) !== fnv64a(page.subarray(at, CHECKSUM_AT)))
     return 'the checksum of the meta page does not match';
   return {

@@ -14,7 +14,7 @@ import {
 export class DatabaseDamagedError extends Error {
   constructor(path: string, at: { readonly page: number; readonly offset: number }, why: string) {
     super(
-      `database damaged: ${path}, page ${at.page} at offset ${at.offset}: ${why}; take another copy of it`,
+      `database damaged: ${path}, page ${at.page} at offset ${at.offset}: ${why}; use another copy of the file`,
     );
     this.name = 'DatabaseDamagedError';
   }
@@ -69,7 +69,7 @@ export class PageFile {
     const { pageBytes, pageCount, root } = meta;
     const whole = pageCount * pageBytes;
     if (size < whole) {
-      const why = `the file is cut off: it should have ${whole} bytes`;
+      const why = `the file is truncated: it should have ${whole} bytes`;
       throw new DatabaseDamagedError(path, { page: Math.floor(size / pageBytes), offset: size }, why);
     }
     if (root < FIRST_TREE_PAGE || root >= pageCount)
@@ -87,8 +87,8 @@ export class PageFile {
   }
 
   /**
-   * Reads a branch or leaf page to which page `parent` refers. `seen` has the pages read so far. A page that is reached twice means that
-   * the file is damaged, and refusing it makes sure that the walk ends.
+   * Reads a branch or leaf page that page `parent` refers to. `seen` holds the pages read so far. Reaching a page twice means that the file
+   * is damaged, and rejecting it guarantees that the traversal terminates.
    */
   async read(id: number, parent: number, seen: PageSet): Promise<PageRead> {
     const { pageBytes, pageCount } = this.meta;
@@ -96,11 +96,11 @@ export class PageFile {
       throw this.damaged(parent, 0, `it refers to page ${id}, but there are ${pageCount}`);
     const first = await this.#bytes(id * pageBytes, pageBytes);
     const header = readPageHeader(first);
-    if (header.id !== id) throw this.damaged(id, 0, `it says that it is page ${header.id}`);
+    if (header.id !== id) throw this.damaged(id, 0, `its header has the page id ${header.id}`);
     if (header.type !== PAGE_TYPES.branch && header.type !== PAGE_TYPES.leaf)
       throw this.damaged(id, 8, `neither a branch nor a leaf (type ${header.type.toString(16)})`);
     if (id + header.overflow >= pageCount)
-      throw this.damaged(id, 12, `it goes on for ${header.overflow} pages, beyond the end`);
+      throw this.damaged(id, 12, `its ${header.overflow} overflow pages extend past the end of the file`);
     for (let page = id; page <= id + header.overflow; page++)
       if (!seen.add(page)) throw this.damaged(page, 0, 'two pages refer to it');
     const bytes =

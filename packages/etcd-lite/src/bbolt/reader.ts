@@ -20,7 +20,7 @@ export interface DatabaseEntry {
 /** The entries of one leaf page. */
 export interface DatabaseLeaf {
   readonly entries: readonly DatabaseEntry[];
-  /** The error for a damaged entry `at`, with its place in the file. */
+  /** Creates the error for the damaged entry `at`, including its location in the file. */
   damaged(at: number, why: string): DatabaseDamagedError;
   /** Decodes entry `at`. If `decode` throws, the entry is reported as damaged. */
   decode<T>(at: number, decode: () => T): T;
@@ -45,8 +45,8 @@ interface Bounds {
 }
 
 /**
- * Reads a bbolt file bucket by bucket and trusts nothing in it: page numbers, lengths, the order of keys, and that each page has only one
- * parent, are all checked on the way.
+ * Reads a bbolt file bucket by bucket and validates everything that it reads: page numbers, lengths, key order, and that each page has only
+ * one parent.
  * Invariants
  *   BOLT-1  every entry returned is one that bbolt would read too; anything else is a `DatabaseDamagedError`
  */
@@ -82,7 +82,7 @@ export class DatabaseReader {
     return [...this.#buckets.keys()];
   }
 
-  /** The error for invalid content whose place in the file is unknown. */
+  /** The error for invalid content whose location in the file is unknown. */
   damaged(why: string): DatabaseDamagedError {
     return this.#pages.damaged(this.#pages.meta.root, 0, why);
   }
@@ -155,7 +155,7 @@ function elementsOf(pages: PageFile, id: number, bytes: Buffer, { from, to }: Bo
   for (let i = 0; i < count; i++) {
     const at = PAGE_HEADER_BYTES + i * ELEMENT_BYTES;
     const element = type === PAGE_TYPES.leaf ? leafElement(bytes, at) : branchElement(bytes, at);
-    if (element === undefined) throw pages.damaged(id, at, `element ${i} reaches beyond its page`);
+    if (element === undefined) throw pages.damaged(id, at, `element ${i} extends beyond its page`);
     const { key } = element;
     // The first key of a branch may be lower than the first one below it, but never higher. Keys within a page ascend.
     const order = previous === undefined ? 1 : Buffer.compare(key, previous);
@@ -190,6 +190,6 @@ function bucketRoot(pages: PageFile, parent: number, value: Buffer): BucketRoot 
   if (page !== 0) return { page };
   const inline = value.subarray(BUCKET_HEADER_BYTES);
   if (inline.length < PAGE_HEADER_BYTES || readPageHeader(inline).type !== PAGE_TYPES.leaf)
-    throw pages.damaged(parent, 0, 'a bucket within its entry that is no leaf');
+    throw pages.damaged(parent, 0, 'an inline bucket that is not a leaf');
   return { page: parent, inline };
 }

@@ -19,7 +19,7 @@ export interface BucketSource {
   keySize(at: number): number;
   valueSize(at: number): number;
   key(at: number): Uint8Array;
-  /** Writes the key and directly after it the value. */
+  /** Writes the key, immediately followed by the value. */
   write(at: number, target: Buffer, offset: number): void;
 }
 
@@ -55,8 +55,8 @@ const INLINE_BYTES_MAX = PAGE_BYTES / 4;
 const BRANCH_CHILDREN_MIN = 2;
 
 /**
- * Plans a file with these buckets. Yields now and then, so that other work can go on. Its memory depends on the number of pages, not of
- * entries.
+ * Plans the layout of a file with these buckets, yielding periodically so that other work can run. Memory use depends on the number of
+ * pages, not of entries.
  */
 export function* planDatabase(buckets: readonly BucketSource[]): Generator<undefined, Plan> {
   let next = FREELIST_PAGE + 1;
@@ -78,15 +78,13 @@ export function* planDatabase(buckets: readonly BucketSource[]): Generator<undef
   return { trees: [...trees, root], root: root.root, pageCount: next, bytes: next * PAGE_BYTES };
 }
 
-/**
- * The whole file in pieces of `pieceBytes` (a multiple of the page size); the last one may be shorter. Each piece is a buffer of its own.
- */
+/** Yields the file in chunks of `pieceBytes` (a multiple of the page size), each in its own buffer. The last chunk may be shorter. */
 export function* piecesOf(plan: Plan, pieceBytes: number): Generator<Buffer> {
   let left = plan.bytes;
   let piece = Buffer.alloc(Math.min(pieceBytes, left));
   let used = 0;
   for (const { bytes, write } of nodesOf(plan)) {
-    // Most nodes fit into the rest of the piece, and are written there directly.
+    // Most nodes fit into the rest of the chunk, and are written there directly.
     const isWhole = used + bytes <= piece.length;
     const node = isWhole ? piece.subarray(used, used + bytes) : Buffer.alloc(bytes);
     write(node);
@@ -131,7 +129,7 @@ function* nodesOf({ root, pageCount, trees }: Plan): Generator<Node> {
   }
 }
 
-/** Makes a small bucket from entries in any order. */
+/** Creates a small bucket from entries in any order. */
 export function bucketOf(
   name: string,
   entries: Iterable<readonly [key: Uint8Array, value: Uint8Array]>,

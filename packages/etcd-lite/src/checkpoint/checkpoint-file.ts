@@ -8,7 +8,7 @@ import { hex16 } from '../wal/segment.ts';
 import { type CheckpointRecord, checkpointRecordCodec } from '../wire.ts';
 import { versionsFrame } from './versions-frame.ts';
 
-/** A record to write: versions as they are in the store, or any other part of the state. */
+/** A record to write: key versions in the store's own encoding, or any other part of the state. */
 export type StateRecord =
   | { readonly versions: readonly KeyVersion[] }
   | (Init<Omit<CheckpointRecord, 'versions'>> & { readonly versions?: undefined });
@@ -87,7 +87,7 @@ export class CheckpointWriter {
     await this.addRaw(bytes);
   }
 
-  /** Adds a piece of a checkpoint file that another member wrote. */
+  /** Appends a chunk of a checkpoint file that another member wrote. */
   async addRaw(bytes: Uint8Array): Promise<void> {
     await this.#file.write(this.#offset, bytes);
     this.#offset += bytes.length;
@@ -116,8 +116,8 @@ export class CheckpointWriter {
 }
 
 /**
- * Reads a checkpoint record by record, each into memory of its own, of which its byte fields are slices. Throws
- * `CheckpointDamagedError`; a file without its end record is damaged too.
+ * Reads a checkpoint record by record. Each record gets its own buffer, and its byte fields are slices of that buffer. Throws
+ * `CheckpointDamagedError`, also if the end record is missing.
  */
 export async function* readCheckpoint(
   disk: Disk,
@@ -130,11 +130,11 @@ export async function* readCheckpoint(
     let isEnded = false;
     let header = asBuffer(await file.read(0, FRAME_HEADER_BYTES));
     for (let offset = 0; offset < size; ) {
-      if (isEnded) throw new CheckpointDamagedError(path, offset, 'something follows the end');
+      if (isEnded) throw new CheckpointDamagedError(path, offset, 'unexpected data after the end record');
       const length = header.length === FRAME_HEADER_BYTES ? frameLength(header.readUInt32LE(4)) : 0;
       if (length === 0 || offset + length > size)
-        throw new CheckpointDamagedError(path, offset, 'the file is cut off');
-      // Reads the header of the next record too, because a read costs more than the bytes that it returns.
+        throw new CheckpointDamagedError(path, offset, 'the file is truncated');
+      // Also read the next record's header, because an extra read costs more than a few extra bytes.
       const bytes = asBuffer(await file.read(offset, length + FRAME_HEADER_BYTES));
       header = bytes.subarray(length);
       const memory = bytes.subarray(0, length);
@@ -147,7 +147,7 @@ export async function* readCheckpoint(
       ({ checksum } = frame);
       offset += length;
     }
-    if (!isEnded) throw new CheckpointDamagedError(path, size, 'the end is missing');
+    if (!isEnded) throw new CheckpointDamagedError(path, size, 'the end record is missing');
   } finally {
     await file.close();
   }

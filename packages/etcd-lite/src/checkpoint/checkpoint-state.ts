@@ -17,8 +17,7 @@ const SLICE_KEYS = 128;
 const RECORD_BYTES = 256 * 1024;
 
 /**
- * The records of a checkpoint of the state as of this call, although it goes on changing while they are
- * taken.
+ * Generates the records of a checkpoint of the current state. The state may keep changing while they are consumed.
  * Invariants
  *   CKPT-1  a checkpoint is the state after exactly its index: later versions are left out, earlier ones kept
  *           until it is written
@@ -29,7 +28,7 @@ export function stateRecords(
   clusterId: Int64,
 ): IterableIterator<StateRecord> {
   const { revision, compactRevision } = state.store;
-  // Everything except the versions is small, so it is copied at once.
+  // Everything except the versions is small, so it is copied immediately.
   const header: CheckpointHeader = {
     metadata,
     clusterId,
@@ -46,7 +45,7 @@ export function stateRecords(
     remainingTtl: remainingTtl,
   }));
   const walk = state.store.walk(SLICE_KEYS);
-  // The walk starts at once, so that compaction keeps the versions that are still to be written.
+  // The walk starts immediately, so that compaction keeps the versions that are still to be written.
   const first = walk.next();
   return records();
 
@@ -84,7 +83,7 @@ function* partsOf(versions: readonly KeyVersion[]): Generator<KeyVersion[]> {
   if (part.length > 0) yield part;
 }
 
-/** The state in a checkpoint, and the checkpoint's metadata. */
+/** Reads the state and the metadata from a checkpoint. */
 export async function readState(
   records: AsyncIterable<{ readonly record: CheckpointRecord; readonly memory: Buffer }>,
 ): Promise<{ header: CheckpointHeader; state: State }> {

@@ -45,7 +45,7 @@ function dump(store: MvccStore): unknown[] {
 const checkpointerOn = (disk: MemoryDisk): Checkpointer => new Checkpointer(disk, '/snap', 7, silentLogger);
 
 describe('checkpoints', () => {
-  test('hold everything: history, deletions, leases with their keys, alarms, members', async () => {
+  test('contain the history, deletions, leases with their keys, alarms and members', async () => {
     const disk = new MemoryDisk();
     const state = newState();
     state.lessor.grant(5, 60, 40);
@@ -80,7 +80,7 @@ describe('checkpoints', () => {
     );
   });
 
-  test('CKPT-1 the state goes on changing, and is compacted, while a checkpoint of it is written', () => {
+  test('CKPT-1 writes and compactions during a checkpoint do not affect it', () => {
     const state = newState();
     for (let i = 0; i < 1000; i++) put(state, `k${i}`, 'before');
     put(state, 'k500', 'twice');
@@ -94,7 +94,7 @@ describe('checkpoints', () => {
     const versions = taken.flatMap((record) => record?.versions ?? []);
     assert.equal(versions.length, 1001);
     assert.ok(versions.every(({ modRevision }) => modRevision <= revision));
-    // After the checkpoint is complete, the versions that were compacted meanwhile are freed.
+    // After the checkpoint is complete, the versions that were compacted in the meantime are freed.
     while (state.store.sweep());
     assert.equal(
       state.store.range(ALL, 0).kvs.every(({ history }) => history.versions.length === 1),
@@ -102,7 +102,7 @@ describe('checkpoints', () => {
     );
   });
 
-  test('a damaged one is passed over in favour of the one before it', async () => {
+  test('a damaged checkpoint is skipped and the previous one is used', async () => {
     const disk = new MemoryDisk();
     const checkpointer = checkpointerOn(disk);
     const state = newState();

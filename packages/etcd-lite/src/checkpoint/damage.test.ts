@@ -11,7 +11,7 @@ const metadata = { index: 60, term: 2, conf: confOf(['a', 'b', 'c']) };
 /** The error has to name the file and the offset. */
 const NAMED_DAMAGE = /^checkpoint damaged: \/snap\/[0-9a-f]{16}-[0-9a-f]{16}\.ckpt at offset \d+: /;
 
-describe('every damage of a checkpoint is noticed', () => {
+describe('detecting damage in a checkpoint', () => {
   const disk = new MemoryDisk();
   let path: string;
   let good: Buffer;
@@ -49,12 +49,12 @@ describe('every damage of a checkpoint is noticed', () => {
     }
   }
 
-  test('CKPT-1 cut off at any byte', async () => {
+  test('CKPT-1 detects truncation at any byte', async () => {
     for (let cut = 0; cut < good.length; cut++)
       assert.equal(await outcome(good.subarray(0, cut)), undefined, `cut at ${cut}`);
   });
 
-  test('CKPT-1 any bit changed, but for padding, which means nothing', async () => {
+  test('CKPT-1 detects any flipped bit outside the padding', async () => {
     let harmless = 0;
     const content = Buffer.from(good);
     for (let bit = 0; bit < good.length * 8; bit++) {
@@ -69,7 +69,7 @@ describe('every damage of a checkpoint is noticed', () => {
     assert.ok(harmless < 8 * 8 * 4, `${harmless} of ${good.length * 8} bits`);
   });
 
-  test('CKPT-1 something behind its end, or a part that is there twice', async () => {
+  test('CKPT-1 detects trailing data and duplicated parts', async () => {
     assert.equal(await outcome(Buffer.concat([good, good])), undefined);
     assert.equal(await outcome(Buffer.concat([good, Buffer.alloc(8)])), undefined);
     assert.equal(await outcome(Buffer.concat([good.subarray(0, 64), good])), undefined);

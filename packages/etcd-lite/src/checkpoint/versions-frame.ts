@@ -11,7 +11,7 @@ import type { FrameBuffer } from '../wal/frame-buffer.ts';
 /** Tags of `CheckpointRecord.versions` and of the fields of `StoredVersion`. */
 const TAGS = { versions: 0x12, kv: 0x0a, sub: 0x10 };
 
-/** Makes a record with these versions, copied from the slabs that hold them. */
+/** Creates a record with these versions, copied from the slabs that hold them. */
 export function versionsFrame(buffer: FrameBuffer, versions: readonly KeyVersion[], previous: number): Frame {
   const length = versions.reduce((sum, version) => sum + bytesFieldSize(storedSize(version)), 0);
   const bytes = buffer.frame(length);

@@ -14,22 +14,22 @@ const either = (one: Init<RequestOp>, other: Init<RequestOp>): Init<RequestOp> =
 
 /** All of these would give the key two versions in one revision. */
 const REFUSED: readonly [string, Init<RequestOp>[]][] = [
-  ['puts it twice', [put, put]],
-  ['puts and deletes it', [put, del]],
-  ['puts it, and once more in a nested one', [nested(put), put]],
-  ['puts it, and deletes it in a nested one', [put, nested(del)]],
-  ['deletes it in one nested transaction and puts it in the next', [nested(del), nested(put)]],
-  ['puts it in one nested transaction and deletes it in the next', [nested(put), nested(del)]],
-  ['does so further down', [nested(nested(put)), nested(either(put, del))]],
+  ['puts a key twice', [put, put]],
+  ['puts and deletes a key', [put, del]],
+  ['puts a key, and puts it again in a nested transaction', [nested(put), put]],
+  ['puts a key, and deletes it in a nested transaction', [put, nested(del)]],
+  ['deletes a key in one nested transaction and puts it in the next', [nested(del), nested(put)]],
+  ['puts a key in one nested transaction and deletes it in the next', [nested(put), nested(del)]],
+  ['has such a conflict at a deeper level', [nested(nested(put)), nested(either(put, del))]],
 ];
 const TAKEN: readonly [string, Init<RequestOp>[]][] = [
-  ['puts it in one branch and deletes it in the other', [either(put, del)]],
-  ['deletes it twice', [del, nested(del)]],
+  ['puts a key in one branch and deletes it in the other', [either(put, del)]],
+  ['deletes a key twice', [del, nested(del)]],
 ];
 
 describe('MVCC-1 a transaction', () => {
   const check = (success: Init<RequestOp>[]) => checkTxn(codec.decode(codec.encode({ success })));
   for (const [what, ops] of REFUSED)
-    test(`that ${what} is refused`, () => assert.throws(() => check(ops), /duplicate key given/));
-  for (const [what, ops] of TAKEN) test(`that ${what} is taken`, () => check(ops));
+    test(`that ${what} is rejected`, () => assert.throws(() => check(ops), /duplicate key given/));
+  for (const [what, ops] of TAKEN) test(`that ${what} is accepted`, () => check(ops));
 });

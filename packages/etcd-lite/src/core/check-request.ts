@@ -74,8 +74,7 @@ function writesOf(ops: readonly RequestOp[]): Writes {
     const success = writesOf(requestTxn.success);
     const failure = writesOf(requestTxn.failure);
     const inner = [...success.deletes, ...failure.deletes];
-    // etcd accepts a transaction that puts a key and then deletes it. Here a revision has one version of a key
-    // (MVCC-1), so it is refused.
+    // etcd accepts a transaction that puts a key and then deletes it. Here a revision has one version of a key (MVCC-1), so it is rejected.
     if ([...puts].some((key) => inner.some((range) => isInRange(range, key))))
       throw new EtcdError('duplicateKey');
     for (const key of success.puts) add(key, false);

@@ -7,7 +7,7 @@ import type { RangeSource } from './mvcc/range.ts';
 export function holds(source: RangeSource, compare: Compare): boolean {
   const { kvs } = source.range(keyRange(compare.key, compare.rangeEnd), 0, 0);
   if (kvs.length === 0) {
-    // The numbers of an absent key compare as zeros. It has no value at all, not even an empty one.
+    // A missing key's numbers compare as zero. It has no value at all, not even an empty one.
     if (compare.target === CompareTarget.VALUE) return false;
     return resultHolds(compare.result, orderOf(compare, ABSENT));
   }

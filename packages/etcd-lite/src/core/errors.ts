@@ -1,6 +1,6 @@
 import { RpcError, StatusCode } from '@kubelab/rpc';
 
-/** etcd's errors: the code and the exact text are part of its API, as clients map them back by both. */
+/** etcd's errors. The code and the exact text are part of its API, because clients use both to recognize an error. */
 const TABLE = {
   emptyKey: [StatusCode.INVALID_ARGUMENT, 'key is not provided'],
   keyNotFound: [StatusCode.INVALID_ARGUMENT, 'key not found'],
@@ -33,7 +33,7 @@ const TABLE = {
     'request timed out, waiting for the applied index took too long',
   ],
   badLeaderTransferee: [StatusCode.FAILED_PRECONDITION, 'bad leader transferee'],
-  // As in etcd 3.5, whose clients go on to the next endpoint only after this code.
+  // As in etcd 3.5, whose clients only try the next endpoint for this code.
   learnerNotSupported: [StatusCode.UNAVAILABLE, 'rpc not supported for learner'],
   corrupt: [StatusCode.DATA_LOSS, 'corrupt cluster'],
   unhealthy: [StatusCode.UNAVAILABLE, 'unhealthy cluster'],
@@ -74,7 +74,7 @@ const TABLE = {
 
 export type EtcdErrorName = keyof typeof TABLE;
 
-/** A refusal with etcd's text. Checks and `apply` throw it, and the caller gets it as it is. */
+/** An error with etcd's message. Request checks and `apply` throw it, and the client receives it unchanged. */
 export class EtcdError extends RpcError {
   readonly reason: EtcdErrorName;
   constructor(reason: EtcdErrorName) {

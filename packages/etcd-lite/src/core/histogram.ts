@@ -1,4 +1,4 @@
-/** Counts observations by size. It only uses plain numbers, so that an observation costs very little. */
+/** Counts observations in buckets. It uses only plain numbers, so an observation is very cheap. */
 export class Histogram {
   /** Upper bounds in ascending order. */
   readonly bounds: readonly number[];

@@ -1,15 +1,14 @@
-/** Larger pieces get memory of their own. */
+/** Larger copies get their own buffer. */
 const SHARED_BYTES_MAX = 32 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
-// One allocator serves the whole process, as Node's own pool does: no byte is handed out twice.
+// The whole process shares one chunk, like Node's own buffer pool. No byte is handed out twice.
 let chunk = Buffer.alloc(0);
 let used = 0;
 
 /**
- * Copies bytes that are kept for a while, as log entries are. Many short-lived copies share one piece of memory,
- * which is freed when the last of them is dropped: this saves a Buffer for each. Node's own pool does not fit,
- * because it mixes them with bytes that are kept for long.
+ * Copies short-lived bytes, such as log entries. Many copies share one chunk, which avoids an allocation for each and is freed with the
+ * last of them. Node's own pool is unsuitable, because it would mix them with long-lived bytes.
  */
 export function keepBytes(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;

@@ -9,10 +9,7 @@ export interface Lease {
   readonly id: LeaseId;
   /** The granted time in seconds. */
   readonly ttl: number;
-  /**
-   * The remaining seconds at the leader's last checkpoint of this lease; 0 if there was none, and the whole TTL
-   * counts.
-   */
+  /** The remaining seconds at the leader's last checkpoint of this lease; 0 if there was none, in which case the full TTL applies. */
   remainingTtl: number;
   readonly keys: Set<KeyText>;
 }
@@ -51,7 +48,7 @@ export class Lessor {
     return [...lease.keys].sort((a, b) => (a < b ? -1 : 1));
   }
 
-  /** To be called for each put (with `lease` 0 if it names none) and each deletion. */
+  /** Called for each put (with `lease` 0 if it names none) and each deletion. */
   attach(key: KeyText, id: LeaseId): void {
     const before = this.#leaseOfKey.get(key);
     if (before !== undefined) {
@@ -66,7 +63,7 @@ export class Lessor {
     this.#leaseOfKey.set(key, lease);
   }
 
-  /** An unknown lease was revoked meanwhile, and is ignored. */
+  /** An unknown lease was revoked in the meantime, and is ignored. */
   checkpoint(id: LeaseId, remainingTtl: number): void {
     const lease = this.#leases.get(id);
     if (lease !== undefined) lease.remainingTtl = remainingTtl;

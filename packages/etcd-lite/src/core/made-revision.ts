@@ -6,9 +6,9 @@ import type { MvccStore } from './mvcc/mvcc-store.ts';
 import type { RangeSource } from './mvcc/range.ts';
 
 /**
- * Finds the revision from `since` on that a transaction of the log has made, so that the store need not note this for each write. It knows
- * the transactions of Kubernetes, which first compare the revision of the key that they write. If several entries of the log lead to the
- * same revision, the first has made it, and the others were refused.
+ * Returns a function that finds the revision, at or after `since`, that a transaction in the log created. This saves the store from
+ * recording it for each write. It only handles Kubernetes' transactions, which first compare the revision of the key that they write. If
+ * several log entries map to the same revision, the first one created it and the others failed.
  */
 export function revisionFinder(store: MvccStore, since: number): (txn: TxnRequest) => number | undefined {
   const { log, start } = store.changesSince(Math.max(since, store.compactRevision + 1));

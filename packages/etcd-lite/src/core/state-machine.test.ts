@@ -22,7 +22,7 @@ const keys = (machine: StateMachine): string[] =>
   machine.store.range({ start: '', end: BEYOND_ALL_KEYS }, 0).kvs.map(({ key }) => textOf(key));
 
 describe('the state machine', () => {
-  test('SM-3 a copy of a request that lands in a later term does nothing', () => {
+  test('SM-3 a request that is committed in a later term has no effect', () => {
     const machine = new StateMachine();
     assert.equal(apply(machine, put('a'), TERM + 1), undefined);
     assert.deepEqual(keys(machine), []);
@@ -30,7 +30,7 @@ describe('the state machine', () => {
     assert.deepEqual(keys(machine), ['a']);
   });
 
-  test('SM-1 a refused transaction leaves nothing behind', () => {
+  test('SM-1 a rejected transaction has no effect', () => {
     const machine = new StateMachine();
     const success = [{ requestPut: { key: b('a') } }, { requestPut: { key: b('b'), lease: 77 } }];
     assert.equal(apply(machine, { txn: { success } })?.error?.reason, 'leaseNotFound');
@@ -54,7 +54,7 @@ describe('the state machine', () => {
     assert.deepEqual(keys(machine), ['free']);
   });
 
-  test('a full store takes deletions and compactions only, until the alarm is disarmed', () => {
+  test('a full store accepts only deletions and compactions until the alarm is disarmed', () => {
     const machine = new StateMachine();
     apply(machine, put('a'));
     const alarm = { action: AlarmAction.ACTIVATE, memberID: 1, alarm: AlarmType.NOSPACE };
@@ -69,7 +69,7 @@ describe('the state machine', () => {
     assert.equal(reason(put('b')), undefined);
   });
 
-  test('a corrupt store takes nothing', () => {
+  test('a corrupt store rejects all requests', () => {
     const machine = new StateMachine();
     apply(machine, { alarm: { action: AlarmAction.ACTIVATE, memberID: 1, alarm: AlarmType.CORRUPT } });
     assert.equal(apply(machine, { deleteRange: { key: b('a') } })?.error?.reason, 'corrupt');

@@ -18,7 +18,7 @@ import type { KeyVersion } from './mvcc/key-version.ts';
 import { MvccStore } from './mvcc/mvcc-store.ts';
 import { deleteRange, put, txn } from './write.ts';
 
-/** The result of a request. `response` is that of etcd's API; its header holds what the log determines. */
+/** The result of a request. `response` is the response of etcd's API, with the header fields that the log determines. */
 export interface Applied {
   readonly response: Init<object> | undefined;
   readonly error: EtcdError | undefined;
@@ -38,9 +38,9 @@ export interface State {
 /**
  * The replicated state, which depends on nothing but the log.
  * Invariants
- *   SM-1  a request is applied wholly or, with an error, not at all
- *   SM-2  one applied request makes at most one revision
- *   SM-3  a request counts only in the term it was proposed in: no copy of it is applied under a later leader
+ *   SM-1  a request is applied completely, or fails with no effect
+ *   SM-2  one applied request creates at most one revision
+ *   SM-3  a request is valid only in the term it was proposed in, so it is never applied under a later leader
  */
 export class StateMachine {
   state: State = {
@@ -58,7 +58,7 @@ export class StateMachine {
     return this.state.lessor;
   }
 
-  /** `term` and `index` are those of the log entry. Returns undefined if the request does not count (SM-3). */
+  /** `term` and `index` are those of the log entry. Returns undefined if the request is from another term (SM-3). */
   apply(request: InternalRequest, term: number, index = 0): Applied | undefined {
     if (request.term !== term) return undefined;
     const writes = this.store.begin();
@@ -70,7 +70,7 @@ export class StateMachine {
       return { response, error: undefined, changes: writes.changes };
     } catch (error) {
       assert(!(error instanceof EtcdError) || writes.changes.length === 0, 'SM-1');
-      // Only refusals are results. Any other error is a bug, and ends the process before members can differ.
+      // Only an `EtcdError` is a result. Any other error is a bug, and crashes the process before members can diverge.
       if (error instanceof EtcdError) return { response: undefined, error, changes: [] };
       throw error;
     }
@@ -145,7 +145,7 @@ export class StateMachine {
   }
 }
 
-/** Whether the request is refused while the store is full. Deletions and compactions are not, because they free space. */
+/** Whether the request is rejected while the store is full. Deletions and compactions are not, because they free space. */
 export function needsSpace({ put, leaseGrant, txn }: Init<InternalRequest>): boolean {
   return isGiven(put) || isGiven(leaseGrant) || (isGiven(txn) && hasPut(txn));
 }

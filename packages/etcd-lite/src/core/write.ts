@@ -17,8 +17,7 @@ import { keyRange, keyText } from './mvcc/keys.ts';
 import type { MvccStore, MvccTxn } from './mvcc/mvcc-store.ts';
 import { executeRange, type RangeSource } from './mvcc/range.ts';
 
-// Each of these functions gets a new transaction, checks everything first, and cannot fail after that: a request is
-// applied wholly or not at all.
+// Each of these functions gets a new transaction, validates everything first, and cannot fail afterwards, so requests are atomic.
 
 export function put(txn: MvccTxn, lessor: Lessor, request: PutRequest): Init<PutResponse> {
   checkPutAgainst(txn, lessor, request);

@@ -50,13 +50,13 @@ describe('auth on three members', () => {
   }
   async function sameEverywhere(): Promise<void> {
     const { header } = await root.range({ key: b('x') });
-    const hashes = await eventually('all are as far', async () =>
+    const hashes = await eventually('all members have caught up', async () =>
       Promise.all(cluster.endpoints.map((url) => root.hashKv(url, header.revision))),
     );
     assert.equal(new Set(hashes.map(({ hash }) => hash)).size, 1, 'members hold different keys');
   }
 
-  test('a token from any member is good at every other at once', async () => {
+  test('a token from any member is immediately valid on all others', async () => {
     for (const giver of raw) {
       const headers = await giver.login('both', 'both-pw');
       for (const [i, other] of raw.entries())
@@ -64,7 +64,7 @@ describe('auth on three members', () => {
     }
   });
 
-  test('a token is worthless everywhere once the password is another one', async () => {
+  test('a password change invalidates the token on all members', async () => {
     const headers = await first().login('idle', 'idle-pw');
     await change('UserChangePassword', { name: 'idle', password: 'new' });
     for (const each of raw)
@@ -78,7 +78,7 @@ describe('auth on three members', () => {
     await change('UserChangePassword', { name: 'idle', password: 'idle-pw' });
   });
 
-  test('AUTH-3 writes go on while users and roles change, and members stay the same', async () => {
+  test('AUTH-3 writes continue while users and roles change, and members stay consistent', async () => {
     const enough = new AbortController();
     const acknowledged: string[] = [];
     const write = async (url: string, i: number): Promise<void> => {
@@ -103,20 +103,20 @@ describe('auth on three members', () => {
     await sameEverywhere();
   });
 
-  test('a member that got its users by a snapshot decides like all others (etcd issue 14571)', async () => {
+  test('a member that received its users in a snapshot authorizes like the others (etcd issue 14571)', async () => {
     const away = cluster.members[2]?.name ?? '';
     await root.put({ key: b('before'), value: b('v') });
     await cluster.end(away, 'SIGKILL');
     const [one = '', two = ''] = cluster.endpoints;
     const here = clientOf('root', [one, two]);
     const perm = { permType: PermissionType.WRITE, key: b('given') };
-    await eventually('a leader without it', () => here.put({ key: b('x'), value: b('v') }), 20_000);
+    await eventually('another member is the leader', () => here.put({ key: b('x'), value: b('v') }), 20_000);
     await change('RoleGrantPermission', { name: 'writer', perm });
     await change('RoleRevokePermission', { role: 'reader', key: b('r'), rangeEnd: b('s') });
     for (let i = 0; i < 4 * SNAPSHOT_COUNT; i++) await here.put({ key: b(`x${i % 10}`), value: b('v') });
     cluster.startMember(away);
     const back = raw[2] ?? assert.fail();
-    const login = await eventually('it is back', () => back.login('writer', 'writer-pw'), 20_000);
+    const login = await eventually('the member is back', () => back.login('writer', 'writer-pw'), 20_000);
     assert.equal(await back.outcome('KV', 'Put', { key: b('given') }, login), 'OK');
     const reader = await back.login('reader', 'reader-pw');
     for (const request of [{ key: b('r1') }, { key: b('r1'), serializable: true }])
@@ -127,7 +127,7 @@ describe('auth on three members', () => {
     await sameEverywhere();
   });
 
-  test('a client logs in again by itself when its token is not good any more', async () => {
+  test('a client logs in again automatically when its token becomes invalid', async () => {
     const both = clientOf('both');
     const forgetTokens = async (): Promise<void> => {
       for (const password of ['new', 'both-pw'])
@@ -147,19 +147,19 @@ describe('auth on three members', () => {
         onEnd: (error) => assert.equal(error, undefined),
       },
     );
-    await eventually('the watch stands', () => isCreated);
+    await eventually('the watch is established', () => isCreated);
     await both.put({ key: b('b1'), value: b('3') });
-    await eventually('it sees the write', () => seen.includes('3'));
+    await eventually('the watch sees the write', () => seen.includes('3'));
     watch.close();
   });
 
-  test('an expired lease goes, and takes keys along that nobody but root may write', async () => {
+  test('an expired lease is revoked, including keys that only root may write', async () => {
     const { ID } = await root.leaseGrant({ TTL: 2 });
     await root.put({ key: b('leased'), value: b('v'), lease: ID });
     await eventually('gone', async () => (await root.range({ key: b('leased') })).count === 0, 15_000);
   });
 
-  test('users and their rights survive the end of all members', async () => {
+  test('users and their permissions survive a restart of all members', async () => {
     for (const { name } of cluster.members) await cluster.end(name, 'SIGKILL');
     for (const { name } of cluster.members) cluster.startMember(name);
     const login = await eventually('back', () => first().login('both', 'both-pw'), 20_000);

@@ -30,7 +30,7 @@ after(async () => {
   for (const store of stores) await store.stop();
 });
 
-test(`${REQUESTS} random changes and requests of users (SEED=${SEED}) are answered as etcd answers them`, {
+test(`${REQUESTS} random auth changes and requests get the same responses as from etcd (SEED=${SEED})`, {
   skip,
 }, async () => {
   const random = seededRandom(SEED);
@@ -180,7 +180,7 @@ async function outcomeOf(
   }
 }
 
-/** The answer without its header. */
+/** The response without its header. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return textOf(value);
   if (Array.isArray(value)) return value.map(plain);

@@ -7,7 +7,7 @@ import { isInstalled, targets } from '../testing/targets.ts';
 const skip = !isInstalled('etcdctl') && 'no etcdctl here';
 
 for (const target of targets) {
-  describe(`unmodified etcdctl manages users of ${target.name}`, { skip: skip || target.skip }, () => {
+  describe(`unmodified etcdctl manages users on ${target.name}`, { skip: skip || target.skip }, () => {
     let store: TestStore;
     before(async () => {
       store = await target.start();
@@ -30,16 +30,16 @@ for (const target of targets) {
     }
 
     const steps: readonly (readonly [what: string, args: string, want: string, input?: string])[] = [
-      ['auth is not turned on without root', 'auth enable', 'Error: etcdserver: root user does not exist'],
+      ['auth cannot be enabled without root', 'auth enable', 'Error: etcdserver: root user does not exist'],
       ['a user is added', 'user add root:pw', 'User root created'],
-      ['a password is read', 'user add u --interactive=false', 'User u created', 'secret\n'],
-      ['a user may have none', 'user add cn --no-password', 'User cn created'],
-      ['twice is refused', 'user add root:x', 'Error: etcdserver: user name already exists'],
+      ['a password is read from stdin', 'user add u --interactive=false', 'User u created', 'secret\n'],
+      ['a user without a password is added', 'user add cn --no-password', 'User cn created'],
+      ['a duplicate user is rejected', 'user add root:x', 'Error: etcdserver: user name already exists'],
       ['a role is added', 'role add r', 'Role r created'],
       ['a prefix is granted', 'role grant-permission r readwrite a/ --prefix=true', 'Role r updated'],
       ['a key is granted', 'role grant-permission r read k', 'Role r updated'],
       ['a range is granted', 'role grant-permission r write m p', 'Role r updated'],
-      ['all from a key on is granted', 'role grant-permission r write z --from-key=true', 'Role r updated'],
+      ['an open-ended range is granted', 'role grant-permission r write z --from-key=true', 'Role r updated'],
       [
         'a role is shown',
         'role get r',
@@ -59,26 +59,34 @@ for (const target of targets) {
       ['users are listed', 'user list', 'cn\nroot\nu'],
       // etcdctl creates and grants the role root by itself.
       ['auth is turned on', 'auth enable --user root:pw', 'Authentication Enabled'],
-      ['nobody is refused', 'get k', 'Error: etcdserver: user name is empty'],
+      ['an anonymous request is rejected', 'get k', 'Error: etcdserver: user name is empty'],
       [
         'a wrong password is refused',
         'get k --user u:wrong',
         'Error: etcdserver: authentication failed, invalid user ID or password',
       ],
-      ['what is granted goes', 'put a/1 v --user u:secret', 'OK'],
+      ['a granted key is accessible', 'put a/1 v --user u:secret', 'OK'],
       ['and comes', 'get a/1 --user u:secret', 'a/1\nv'],
       ['other keys are refused', 'put b v --user u:secret', 'Error: etcdserver: permission denied'],
-      ['too wide a range too', 'get a/ --from-key --user u:secret', 'Error: etcdserver: permission denied'],
+      [
+        'a range beyond the granted one is rejected',
+        'get a/ --from-key --user u:secret',
+        'Error: etcdserver: permission denied',
+      ],
       ['and management', 'user list --user u:secret', 'Error: etcdserver: permission denied'],
       ['not oneself', 'user get u --user u:secret', 'User: u\nRoles: r'],
-      ['root may all', 'put b v --user root:pw', 'OK'],
+      ['root may write any key', 'put b v --user root:pw', 'OK'],
       ['roles are listed', 'role list --user root:pw', 'r\nroot'],
       [
         'a permission is revoked',
         'role revoke-permission r a/ --prefix=true --user root:pw',
         'Permission of range [a/, a0) is revoked from role r',
       ],
-      ['and gone at once', 'put a/1 v --user u:secret', 'Error: etcdserver: permission denied'],
+      [
+        'the revocation takes effect immediately',
+        'put a/1 v --user u:secret',
+        'Error: etcdserver: permission denied',
+      ],
       ['a role is revoked', 'user revoke-role u r --user root:pw', 'Role r is revoked from user u'],
       [
         'a password is changed',
@@ -87,7 +95,7 @@ for (const target of targets) {
         'other\n',
       ],
       [
-        'the old one is refused',
+        'the old password is rejected',
         'get k --user u:secret',
         'Error: etcdserver: authentication failed, invalid user ID or password',
       ],
@@ -95,7 +103,7 @@ for (const target of targets) {
       ['a user is deleted', 'user delete u --user root:pw', 'User u deleted'],
       ['a role is deleted', 'role delete r --user root:pw', 'Role r deleted'],
       ['auth is turned off', 'auth disable --user root:pw', 'Authentication Disabled'],
-      ['everybody may again', 'get b', 'b\nv'],
+      ['anonymous requests work again', 'get b', 'b\nv'],
     ];
     for (const [what, args, want, input] of steps)
       test(`${what}: ${args}`, async () => {

@@ -22,7 +22,7 @@ const programs = [
   { name: 'etcd-lite', skip: false, program: [process.execPath, MAIN] },
 ] as const;
 
-/** One member of the program, with users, and auth on. */
+/** Starts one member of the program, with users and auth enabled. */
 async function startWithUsers(
   program: readonly [string, ...string[]],
   flags: readonly string[],
@@ -42,7 +42,7 @@ async function startWithUsers(
 }
 
 for (const { name: target, skip, program } of programs) {
-  describe(`who asks is told by certificates, on ${target}`, { skip }, () => {
+  describe(`authentication with client certificates on ${target}`, { skip }, () => {
     let folder: string;
     let cluster: ProcessCluster;
     let certificateOf: (commonName: string) => Promise<ClientTls>;
@@ -98,7 +98,7 @@ for (const { name: target, skip, program } of programs) {
       );
     });
 
-    test('a name that no user has may nothing', async () => {
+    test('a common name that matches no user has no permissions', async () => {
       const stranger = await as('stranger');
       assert.equal(await stranger.outcome('KV', 'Range', { key: b('r1') }), DENIED);
       assert.equal(
@@ -107,21 +107,21 @@ for (const { name: target, skip, program } of programs) {
       );
     });
 
-    test('a token goes before the name', async () => {
+    test('a token takes precedence over the common name', async () => {
       const reader = await as('reader');
       const both = await reader.login('both', 'both-pw');
       assert.equal(await reader.outcome('KV', 'Put', { key: b('b1') }, both), 'OK');
       assert.equal(await reader.outcome('KV', 'Range', { key: b('r1') }, both), DENIED);
     });
 
-    test("the gateway's certificate does not count: it is the server's own", async () => {
+    test("the gateway's certificate is ignored, because it is the server's own", async () => {
       const root = await as('root');
       const gateway = { 'grpcgateway-accept': '*/*' };
       assert.equal(await root.outcome('KV', 'Range', { key: b('r1') }, gateway), NAMELESS);
     });
   });
 
-  describe(`who asks is told by signed tokens, on ${target}`, { skip }, () => {
+  describe(`authentication with signed tokens on ${target}`, { skip }, () => {
     let folder: string;
     let cluster: ProcessCluster;
     let client: RawClient;
@@ -141,7 +141,7 @@ for (const { name: target, skip, program } of programs) {
       await rm(folder, { recursive: true, force: true });
     });
 
-    test('they name user and auth revision, and end in an hour', async () => {
+    test('tokens contain the user and the auth revision, and expire after an hour', async () => {
       const { token = '' } = await client.login('reader', 'reader-pw');
       const claims = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as Record<
         string,
@@ -149,14 +149,14 @@ for (const { name: target, skip, program } of programs) {
       >;
       assert.deepEqual(Object.keys(claims).sort(), ['exp', 'revision', 'username']);
       assert.equal(claims['username'], 'reader');
-      // The number of changes that the test has made to roles, permissions and users, from 1 on.
+      // The auth revision: it starts at 1, and each of the test's changes to users, roles and permissions increments it.
       assert.equal(claims['revision'], 17);
       assert.ok(Math.abs(Number(claims['exp']) - Date.now() / 1000 - 3600) < 60);
       assert.equal(await client.outcome('KV', 'Range', { key: b('r1') }, { token }), 'OK');
       assert.equal(await client.outcome('KV', 'Put', { key: b('r1') }, { token }), DENIED);
     });
 
-    test('they are worth nothing when something was changed in them', async () => {
+    test('a modified token is invalid', async () => {
       const { token = '' } = await client.login('reader', 'reader-pw');
       const [head, body = '', signature] = token.split('.');
       const claims = Buffer.from(body, 'base64url').toString().replace('reader', 'root');
@@ -167,7 +167,7 @@ for (const { name: target, skip, program } of programs) {
       );
     });
 
-    test('AUTH-3 they are old after any change of users or roles', async () => {
+    test('AUTH-3 tokens become stale after any change to users or roles', async () => {
       const reader = await client.login('reader', 'reader-pw');
       const root = await client.login('root', 'root-pw');
       assert.equal(await client.outcome('Auth', 'RoleAdd', { name: 'new' }, root), 'OK');

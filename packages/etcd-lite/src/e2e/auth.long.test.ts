@@ -123,7 +123,7 @@ const WATCHES: readonly (readonly [who: string, request: object, want: string, i
   ['reader', keys('r1'), OK],
   ['reader', keys('r', 's'), OK],
   ['reader', keys('x'), '-1 rpc error: code = PermissionDenied desc = etcdserver: permission denied'],
-  // Before 3.7.1, etcd only checked the first key of a range without end.
+  // Before 3.7.1, etcd only checked the first key of an open-ended range.
   [
     'reader',
     keys('r', '\0'),
@@ -162,7 +162,7 @@ for (const target of targets) {
     const auth = (rpc: string, request: object, headers?: Headers): Promise<string> =>
       client.outcome('Auth', rpc, request, headers);
 
-    test('while it is off everybody may, tokens are not looked at and not given', async () => {
+    test('while auth is off, all requests are allowed, and tokens are neither checked nor issued', async () => {
       // etcd 3.4 checks them.
       if (!isOld) assert.equal(await client.outcome('KV', 'Range', keys('x'), { token: 'forged.1' }), OK);
       assert.equal(
@@ -178,45 +178,45 @@ for (const target of targets) {
       want: string,
       isNewer?: boolean,
     ])[] = [
-      [
-        'a second user of a name',
-        'UserAdd',
-        { name: 'root', password: 'x' },
-        failed('user name already exists'),
-      ],
+      ['a duplicate user', 'UserAdd', { name: 'root', password: 'x' }, failed('user name already exists')],
       ['a user without a name', 'UserAdd', { name: '', password: 'x' }, NAMELESS],
       ['a password that is too long', 'UserAdd', { name: 'l', password: 'x'.repeat(73) }, TOO_LONG, true],
-      ['deleting a user that is not', 'UserDelete', { name: 'none' }, NO_USER],
-      ['showing a user that is not', 'UserGet', { name: 'none' }, NO_USER],
-      ['a password for a user that is not', 'UserChangePassword', { name: 'none', password: 'x' }, NO_USER],
-      ['a role for a user that is not', 'UserGrantRole', { user: 'none', role: 'reader' }, NO_USER],
-      ['granting a role that is not', 'UserGrantRole', { user: 'idle', role: 'none' }, NO_ROLE],
-      ['granting a role once more', 'UserGrantRole', { user: 'root', role: 'root' }, OK],
+      ['deleting an unknown user', 'UserDelete', { name: 'none' }, NO_USER],
+      ['getting an unknown user', 'UserGet', { name: 'none' }, NO_USER],
+      [
+        'changing the password of an unknown user',
+        'UserChangePassword',
+        { name: 'none', password: 'x' },
+        NO_USER,
+      ],
+      ['granting a role to an unknown user', 'UserGrantRole', { user: 'none', role: 'reader' }, NO_USER],
+      ['granting an unknown role', 'UserGrantRole', { user: 'idle', role: 'none' }, NO_ROLE],
+      ['granting a role again', 'UserGrantRole', { user: 'root', role: 'root' }, OK],
       [
         'revoking a role that was not granted',
         'UserRevokeRole',
         { name: 'idle', role: 'reader' },
         failed('role is not granted to the user'),
       ],
-      ['a second role of a name', 'RoleAdd', { name: 'reader' }, failed('role name already exists')],
+      ['a duplicate role', 'RoleAdd', { name: 'reader' }, failed('role name already exists')],
       ['a role without a name', 'RoleAdd', { name: '' }, 'INVALID_ARGUMENT etcdserver: role name is empty'],
-      ['deleting a role that is not', 'RoleDelete', { role: 'none' }, NO_ROLE],
-      ['showing a role that is not', 'RoleGet', { role: 'none' }, NO_ROLE],
+      ['deleting an unknown role', 'RoleDelete', { role: 'none' }, NO_ROLE],
+      ['getting an unknown role', 'RoleGet', { role: 'none' }, NO_ROLE],
       [
-        'a permission for a role that is not',
+        'granting a permission to an unknown role',
         'RoleGrantPermission',
         { name: 'none', perm: keys('k') },
         NO_ROLE,
       ],
       // etcd 3.4 crashes on this request.
       [
-        'granting no permission',
+        'granting an empty permission',
         'RoleGrantPermission',
         { name: 'reader' },
         'INVALID_ARGUMENT etcdserver: permission not given',
         true,
       ],
-      ['a backward range', 'RoleGrantPermission', { name: 'reader', perm: keys('z', 'y') }, MGMT, true],
+      ['a reversed range', 'RoleGrantPermission', { name: 'reader', perm: keys('z', 'y') }, MGMT, true],
       [
         'revoking a permission that was not granted',
         'RoleRevokePermission',
@@ -229,12 +229,12 @@ for (const target of targets) {
         assert.equal(await auth(rpc, request), want);
       });
 
-    test('each RPC asks who is calling, and answers with code and text as etcd does', async () => {
+    test('each RPC authorizes its caller and returns the same code and message as etcd', async () => {
       await withAuth(client, async () => {
         const who = await everybody(client);
         for (const { who: name, rpc, request, want, isNewer } of CASES) {
           if (isOld && isNewer === true) continue;
-          // Releases from 3.5.28 to 3.5.31 tell their status to administrators only.
+          // Releases from 3.5.28 to 3.5.31 only report their status to administrators.
           if (isOld && !isEtcd34 && rpc === 'Maintenance/Status') continue;
           const [service = '', method = ''] = rpc.split('/');
           const got = await client.outcome(service as Service, method, request, who[name]);
@@ -243,7 +243,7 @@ for (const target of targets) {
       });
     });
 
-    test('a watch is refused where it is created, also one without end', async () => {
+    test('a watch is authorized when it is created, including an open-ended one', async () => {
       await withAuth(client, async () => {
         const who = await everybody(client);
         for (const [name, request, want, isNewer] of WATCHES) {
@@ -257,7 +257,9 @@ for (const target of targets) {
       });
     });
 
-    test('a range in parts is for whom the range is', { skip: isOld && 'newer than etcd 3.5' }, async () => {
+    test('RangeStream requires the same permissions as Range', {
+      skip: isOld && 'newer than etcd 3.5',
+    }, async () => {
       await withAuth(client, async () => {
         const who = await everybody(client);
         const stream = (name: string, request: object): Promise<string> =>
@@ -268,7 +270,7 @@ for (const target of targets) {
       });
     });
 
-    test('a lease is kept alive by who may write its keys', {
+    test('keeping a lease alive requires write permission for its keys', {
       skip: isOld && 'newer than etcd 3.5',
     }, async () => {
       await withAuth(client, async () => {
@@ -281,7 +283,7 @@ for (const target of targets) {
       });
     });
 
-    test('a wrong password, and one of nobody, are refused alike', async () => {
+    test('a wrong password and an unknown user get the same error', async () => {
       await withAuth(client, async () => {
         for (const [name, password] of [
           ['root', 'wrong'],
@@ -296,7 +298,7 @@ for (const target of targets) {
       });
     });
 
-    test('AUTH-4 another password makes the tokens before it worthless', async () => {
+    test('AUTH-4 a password change invalidates earlier tokens', async () => {
       await withAuth(client, async () => {
         const { root, idle } = await everybody(client);
         const change = { name: 'idle', password: 'new' };
@@ -308,7 +310,7 @@ for (const target of targets) {
       });
     });
 
-    test('rights come and go with roles, for tokens that are there already', async () => {
+    test('role changes take effect for existing tokens', async () => {
       await withAuth(client, async () => {
         const { root, idle } = await everybody(client);
         const get = (): Promise<string> => client.outcome('KV', 'Range', keys('r1'), idle);
@@ -320,7 +322,7 @@ for (const target of targets) {
       });
     });
 
-    test('lists are in order, and a role shows its permissions', async () => {
+    test('lists are sorted, and a role shows its permissions', async () => {
       const { users } = await client.call<{ users: string[] }>('Auth', 'UserList');
       assert.deepEqual(users, ['both', 'idle', 'reader', 'root', 'writer']);
       const { roles } = await client.call<{ roles: string[] }>('Auth', 'RoleList');

@@ -10,7 +10,7 @@ import { ProcessCluster } from '../testing/processes.ts';
 import { RawClient } from '../testing/raw-client.ts';
 import { isInstalled, targets } from '../testing/targets.ts';
 
-/** A complete answer: gRPC's status and message; undefined if there was no answer. */
+/** A complete response: gRPC's status and message; undefined if there was no response. */
 interface Answer {
   readonly code: number | undefined;
   readonly message: string;
@@ -19,7 +19,7 @@ interface Answer {
 const b = bytesOf;
 const HEADERS = { 'content-type': 'application/grpc', te: 'trailers' };
 const FUZZ_ROUNDS = 12;
-/** These requests could do lasting harm to the cluster, even if they are only random. */
+/** These RPCs could permanently damage the cluster, even with random input. */
 const SPARED = /MemberAdd|MemberRemove|MemberUpdate|AuthEnable|Snapshot|Defragment/;
 
 /** Makes a unary call with arbitrary bytes as its message. */
@@ -70,7 +70,7 @@ for (const target of targets) {
       assert.equal(await raw.outcome('KV', 'Range', { key: b('a') }), 'OK');
     };
 
-    test('a message above the limit of gRPC is refused unread, one above that of a request after reading', async () => {
+    test('a message over the gRPC limit is rejected unread, and one over the request limit after it is read', async () => {
       const put = (bytes: number): Promise<string> =>
         raw.outcome('KV', 'Put', { key: b('k'), value: Buffer.alloc(bytes) });
       assert.match(
@@ -90,7 +90,7 @@ for (const target of targets) {
       await lives();
     });
 
-    test('any bytes instead of a message are answered with a status, by every RPC', async () => {
+    test('every RPC responds to random bytes with a status', async () => {
       const random = seededRandom(5);
       const paths = Object.values(etcdServices)
         .flatMap((service) => Object.values(service))
@@ -109,7 +109,7 @@ for (const target of targets) {
       await lives();
     });
 
-    test('a message that is cut off, or is no protobuf, is an internal error, as grpc-go has it', async () => {
+    test('a truncated or non-protobuf message is an internal error, as in grpc-go', async () => {
       // Field 1 with a length of seven bytes but only three of them, and a field with an invalid wire type.
       for (const bytes of [
         [0x0a, 7, 1, 2, 3],
@@ -123,8 +123,8 @@ for (const target of targets) {
     });
 
     // etcd 3.4 does not check this yet.
-    const later = { skip: target.name === 'etcd' && 'etcd 3.4 takes anything' };
-    test('a client version that is no text is refused', later, async () => {
+    const later = { skip: target.name === 'etcd' && 'etcd 3.4 does not check this' };
+    test('a client version that is not valid UTF-8 is rejected', later, async () => {
       const range = (version: string): Promise<Answer> =>
         post(session, '/etcdserverpb.KV/Range', Uint8Array.from([0x0a, 1, 0x61]), {
           'client-api-version': version,
@@ -143,7 +143,7 @@ for (const [name, program] of [
   ['etcd', 'etcd'],
 ] as const) {
   const skip = program !== undefined && !isInstalled(program) && `no ${program} here`;
-  describe(`calls to ${name} that ask for a leader where there is none`, { skip }, () => {
+  describe(`calls to ${name} that require a leader while there is none`, { skip }, () => {
     let cluster: ProcessCluster;
     let raw: RawClient;
     const hasleader = { hasleader: 'true' };
@@ -160,7 +160,7 @@ for (const [name, program] of [
       await cluster.stop();
     });
 
-    test('are refused at once; those that do not ask are answered from local state, where that will do', async () => {
+    test('fail immediately, while other calls are served from local state if possible', async () => {
       await eventually('the loss is noticed', async () => {
         const outcome = await raw.outcome('KV', 'Range', { key: b('k') }, hasleader);
         return outcome === 'UNAVAILABLE etcdserver: no leader';
@@ -179,7 +179,7 @@ for (const [name, program] of [
       assert.equal(await raw.outcome('KV', 'Range', { key: b('k'), serializable: true }), 'OK');
     });
 
-    test('open no streams', async () => {
+    test('cannot open streams', async () => {
       const refusal = (error: RpcError): string => `${statusName(error.code)} ${error.details}`;
       const watch = raw.watchOutcome({ key: b('k') }, hasleader).catch(refusal);
       assert.equal(await watch, 'UNAVAILABLE etcdserver: no leader');

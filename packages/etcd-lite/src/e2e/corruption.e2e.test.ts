@@ -7,7 +7,7 @@ import { ProcessCluster } from '../testing/processes.ts';
 
 const SECONDS = 5;
 
-test('members under writes, deletions and compactions are found equal, again and again', async () => {
+test('the corruption check keeps passing during writes, deletions and compactions', async () => {
   const cluster = await ProcessCluster.start(3, [
     '--experimental-initial-corrupt-check',
     '--experimental-corrupt-check-time=200ms',

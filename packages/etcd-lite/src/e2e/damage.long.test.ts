@@ -8,7 +8,7 @@ import type { EtcdClient } from '@kubelab/rpc/client';
 import { bytesOf } from '@kubelab/rpc/etcd';
 import { ProcessCluster } from '../testing/processes.ts';
 
-/** A member whose files were damaged while it was down has to report that and stay down, and its advice has to work. */
+/** A member whose files were damaged while it was down must report the damage and exit, and the advice in its error must work. */
 describe('a follower with damaged files', () => {
   let cluster: ProcessCluster;
   let client: EtcdClient;
@@ -37,10 +37,7 @@ describe('a follower with damaged files', () => {
       .toSorted()
       .map((name) => join(folder(kind), name));
 
-  /**
-   * Changes one bit in the middle of what was written. In a log it has to be a bit of a value, because the bytes between two records have
-   * no meaning.
-   */
+  /** Flips one bit in the middle of the written data. In a log it must be in a value, because the padding between records is ignored. */
   function damage(path: string): void {
     const content = readFileSync(path);
     const written = content.findLastIndex((byte) => byte !== 0);
@@ -56,7 +53,7 @@ describe('a follower with damaged files', () => {
     const member = must(cluster.members.find(({ name }) => name === victim));
     await eventually(`${victim} gives up`, () => member.child?.exitCode !== null, 20_000);
     assert.equal(member.child?.exitCode, 1);
-    return eventually('its last words', () => cluster.terminationMessages(victim));
+    return eventually('its last error message', () => cluster.terminationMessages(victim));
   }
 
   async function sameHash(): Promise<void> {
@@ -77,7 +74,7 @@ describe('a follower with damaged files', () => {
     await sameHash();
   }
 
-  test('WAL-3 refuses to start from a log with a changed bit, names file and offset, and comes back empty', async () => {
+  test('WAL-3 refuses to start from a log with a flipped bit, reports file and offset, and rejoins after being wiped', async () => {
     const path = must(files('wal', '.wal').at(-1));
     damage(path);
     const words = await refusal();
@@ -88,14 +85,14 @@ describe('a follower with damaged files', () => {
     await startEmpty();
   });
 
-  test('WAL-3 refuses to start from a log that was cut off', async () => {
+  test('WAL-3 refuses to start from a truncated log', async () => {
     const path = must(files('wal', '.wal').at(-1));
     writeFileSync(path, readFileSync(path).subarray(0, 5000));
-    assert.match(await refusal(), /write-ahead log damaged: .* at offset 5000: .*cut off/);
+    assert.match(await refusal(), /write-ahead log damaged: .* at offset 5000: .*truncated/);
     await startEmpty();
   });
 
-  test('CKPT-1 passes a damaged checkpoint over where the one before it and the log suffice', async () => {
+  test('CKPT-1 skips a damaged checkpoint if the previous one and the log are sufficient', async () => {
     const checkpoints = files('snap', '.ckpt');
     assert.equal(checkpoints.length, 2);
     damage(must(checkpoints.at(-1)));
@@ -104,19 +101,19 @@ describe('a follower with damaged files', () => {
     assert.match(cluster.terminationMessages(victim), /checkpoint damaged/);
   });
 
-  test('CKPT-1 begins anew from the log where no checkpoint is whole, but the log is', async () => {
+  test('CKPT-1 rebuilds its state from a complete log if no checkpoint is intact', async () => {
     for (const path of files('snap', '.ckpt')) damage(path);
     cluster.startMember(victim);
     await sameHash();
   });
 
-  test('CKPT-1 refuses to start where no checkpoint is whole and the log begins later, and says what to do', async () => {
+  test('CKPT-1 refuses to start and gives advice if no checkpoint is intact and the log starts later', async () => {
     // A member that joins gets its state by a snapshot, so its log begins there.
     await startEmpty();
     await cluster.end(victim, 'SIGKILL');
     for (const path of files('snap', '.ckpt')) damage(path);
     const words = await refusal();
-    assert.match(words, /no whole checkpoint in .*snap reaches entry \d+, .*empty its data directory/);
+    assert.match(words, /no intact checkpoint in .*snap reaches entry \d+, .*empty its data directory/);
     const log = readFileSync(must(cluster.members.find(({ name }) => name === victim)).log, 'utf8');
     assert.match(log, /checkpoint damaged: .*\.ckpt at offset \d+/);
     await startEmpty();

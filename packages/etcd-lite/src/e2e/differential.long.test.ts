@@ -7,7 +7,7 @@ import { bytesOf, prefixEnd, type RangeRequest, type RequestOp, type TxnRequest 
 import { isInRange, type KeyRange, type KeyText, keyRange, keyText } from '../core/mvcc/keys.ts';
 import { BothStores, isRefusal, plain } from '../testing/both.ts';
 
-/** Sends the same random requests to etcd and to etcd-lite. All responses must be completely equal, refusals included. */
+/** Sends the same random requests to etcd and to etcd-lite. All responses must be completely equal, rejections included. */
 const SEED = Number(process.env['SEED'] ?? 1);
 const REQUESTS = Number(process.env['REQUESTS'] ?? 1500);
 const { skip } = BothStores;
@@ -20,7 +20,7 @@ after(async () => {
   if (skip === false) await both.stop();
 });
 
-test(`${REQUESTS} random requests (SEED=${SEED}) are answered as etcd answers them`, { skip }, async () => {
+test(`${REQUESTS} random requests get the same responses as from etcd (SEED=${SEED})`, { skip }, async () => {
   const random = seededRandom(SEED);
   let revision = 1;
   for (let i = 0; i < REQUESTS; i++) {
@@ -76,7 +76,7 @@ function randomKeys(random: Random): { key: Uint8Array; rangeEnd?: Uint8Array } 
   }
 }
 
-/** etcd does not notice that an open-ended deletion overlaps with puts of the same transaction; etcd-lite refuses that. */
+/** etcd does not notice that an open-ended deletion overlaps with puts of the same transaction; etcd-lite rejects that. */
 function randomKeysWithEnd(random: Random): ReturnType<typeof randomKeys> {
   for (;;) {
     const keys = randomKeys(random);
@@ -140,7 +140,7 @@ function randomTxn(random: Random, revision: number, depth: number): Init<TxnReq
   };
 }
 
-/** etcd accepts a transaction in which one nested transaction puts a key and a later one deletes it; etcd-lite refuses that. */
+/** etcd accepts a transaction in which one nested transaction puts a key and a later one deletes it; etcd-lite rejects that. */
 function putsThenDeletes({ success = [], failure = [] }: Init<TxnRequest>): boolean {
   return [success, failure].some((ops) => {
     const puts: KeyText[] = [];

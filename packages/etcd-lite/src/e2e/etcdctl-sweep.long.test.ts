@@ -6,8 +6,8 @@ import { RawClient } from '../testing/raw-client.ts';
 import { isInstalled } from '../testing/targets.ts';
 
 /**
- * Runs every command of etcdctl 3.4 with its flags, in one order, on a real etcd and on etcd-lite, and compares exit codes and both
- * outputs. Users, members, and three members over TLS have files of their own.
+ * Runs every command of etcdctl 3.4 with its flags, in a fixed order, on a real etcd and on etcd-lite, and compares exit codes and both
+ * outputs. Users, members, and three members over TLS are tested in other files.
  */
 interface Step {
   /** `$name` refers to a stored value; `␣` is a space within an argument. */
@@ -157,7 +157,7 @@ const LEASES: readonly Step[] = [
   step('lease grant -- -5'),
 ];
 
-const HEADER = { ours: { code: 0 }, because: '3.4 leaves the header out, and its client dies of it' };
+const HEADER = { ours: { code: 0 }, because: 'etcd 3.4 omits the header, which crashes its client' };
 
 const UPKEEP: readonly Step[] = [
   step('compaction'),
@@ -256,7 +256,7 @@ const tables: Readonly<Record<string, readonly Step[]>> = {
   'flags of all commands': GLOBAL,
 };
 
-describe('etcdctl says the same of ours as of a real etcd', {
+describe('etcdctl prints the same output for etcd-lite as for etcd', {
   skip: EtcdctlPair.skip || (!isInstalled('etcdctl') && 'no etcdctl here'),
 }, () => {
   let both: EtcdctlPair;
@@ -271,14 +271,14 @@ describe('etcdctl says the same of ours as of a real etcd', {
         test(`${words} ${input === undefined ? '' : JSON.stringify(input)}`, async () => {
           const [theirs, ours] = await both.run(words, input?.replaceAll('␣', ' '), keep);
           if (differs === undefined) return assert.deepEqual(ours, theirs);
-          assert.notDeepEqual(ours, theirs, `no difference any more: ${differs.because}`);
+          assert.notDeepEqual(ours, theirs, `the expected difference is gone: ${differs.because}`);
           assert.deepEqual({ ...ours, ...differs.ours }, ours, differs.because);
         });
       }
     });
   }
 
-  test('an alarm is shown, refuses what needs space, and is disarmed', async () => {
+  test('an alarm is listed, blocks writes that need space, and can be disarmed', async () => {
     for (const endpoint of both.endpoints) {
       const raw = new RawClient(endpoint);
       await raw.call('Maintenance', 'Alarm', { action: 1, alarm: 1, memberID: 0x1234_5678_9abc });
@@ -304,7 +304,7 @@ describe('etcdctl says the same of ours as of a real etcd', {
     }
   });
 
-  test('watch, in every form', async () => {
+  test('watch in every output format', async () => {
     const from = (await both.revision()) + 1;
     for (const change of ['put w/a 1', 'put w/b 2', 'put w/a 3', 'del w/a', 'put x 1', 'put w/a last'])
       await both.run(change);
@@ -316,7 +316,7 @@ describe('etcdctl says the same of ours as of a real etcd', {
     }
   });
 
-  test('watch -i, live, with progress in between', async () => {
+  test('interactive watch with live events and progress requests', async () => {
     const watches = await both.begin('watch -i', undefined, 'watch --prefix live/\n');
     // etcdctl does not print anything when a watch was created.
     await both.until(watches, 'put live/a 1', /PUT\nlive\/a\n1\n/);
@@ -332,7 +332,7 @@ describe('etcdctl says the same of ours as of a real etcd', {
     assert.equal(plain(ours), plain(theirs));
   });
 
-  test('lock: one after the other, around a command, and with a short life', async () => {
+  test('lock is acquired in turn, runs a command, and accepts a short TTL', async () => {
     const first = await both.begin('lock l', /l\/[0-9a-f]+/);
     const second = await both.begin('lock l');
     assert.deepEqual(...(await first.end('SIGINT')));
@@ -344,7 +344,7 @@ describe('etcdctl says the same of ours as of a real etcd', {
     }
   });
 
-  test('elect: one leads, others listen and follow', async () => {
+  test('elect picks one leader, while others observe or wait their turn', async () => {
     const first = await both.begin('elect e one', /one/);
     const second = await both.begin('elect e two');
     const listener = await both.begin('elect e -l', /one/);
@@ -357,7 +357,7 @@ describe('etcdctl says the same of ours as of a real etcd', {
     assert.deepEqual(...(await both.run('elect e')));
   });
 
-  test('lease keep-alive goes on until the lease is revoked', async () => {
+  test('lease keep-alive runs until the lease is revoked', async () => {
     await both.run('lease grant 30', '', ['kept', LEASE]);
     const kept = await both.begin('lease keep-alive $kept', /keepalived with TTL\(30\)/);
     await both.run('lease revoke $kept');
@@ -365,7 +365,7 @@ describe('etcdctl says the same of ours as of a real etcd', {
     assert.deepEqual(...(await kept.end('SIGINT')));
   });
 
-  test('make-mirror copies what is there and what comes', async () => {
+  test('make-mirror copies existing and new keys', async () => {
     await both.run('put m/old 1');
     const mirror = await both.begin('make-mirror --prefix=m/ --dest-prefix=n/ $at');
     await both.run('put m/new 2');
@@ -378,7 +378,7 @@ describe('etcdctl says the same of ours as of a real etcd', {
     assert.deepEqual(...(await mirror.end('SIGINT')));
   });
 
-  test('make-mirror moves keys from etcd to ours, and from ours to etcd, while they change', async () => {
+  test('make-mirror copies changing keys between etcd and etcd-lite in both directions', async () => {
     await both.run('put here/old 1');
     const mirror = await both.begin('make-mirror --prefix=here/ --dest-prefix=there/ $other');
     await both.run('put here/new 2');

@@ -119,7 +119,7 @@ describe('unmodified etcdctl against three members over TLS', {
     assert.equal(new Set(hashes.map(({ HashKV }) => HashKV.hash)).size, 1);
   });
 
-  test('without a certificate nobody gets in', async () => {
+  test('clients without a certificate are rejected', async () => {
     const stranger = { ...env, ETCDCTL_CERT: undefined, ETCDCTL_KEY: undefined };
     await assert.rejects(
       run('etcdctl', ['--dial-timeout=1s', '--command-timeout=2s', 'get', 'k'], { env: stranger }),

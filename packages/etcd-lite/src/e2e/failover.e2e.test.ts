@@ -8,7 +8,7 @@ import { ProcessCluster } from '../testing/processes.ts';
 /** Limit for the time from the leader's death to the next write, the most important property of the store. */
 const RESUME_MS_MAX = 2000;
 
-describe('three processes that are killed', () => {
+describe('failover in a cluster of three processes', () => {
   let cluster: ProcessCluster;
   let client: EtcdClient;
   before(async () => {
@@ -30,7 +30,7 @@ describe('three processes that are killed', () => {
     await cluster.stop();
   });
 
-  test('no acknowledged write is lost and writes go on within 2 s of kill -9 of the leader', async () => {
+  test('after kill -9 of the leader, no acknowledged write is lost and writes resume within 2 s', async () => {
     const writer = startWriter(client, 'a/');
     await eventually('writes', () => writer.acknowledged.length > 200);
     const leader = await cluster.leader();
@@ -44,7 +44,7 @@ describe('three processes that are killed', () => {
     await assertAllThere(client, 'a/', writer.acknowledged);
   });
 
-  test('a member that was away for long catches up by a snapshot', async () => {
+  test('a member that was down for a long time catches up from a snapshot', async () => {
     const follower = await otherThan(await cluster.leader());
     await cluster.end(follower, 'SIGKILL');
     const writer = startWriter(client, 'b/');
@@ -77,7 +77,7 @@ describe('three processes that are killed', () => {
   });
 
   longTest(
-    'READ-1 WATCH-1 while the leader dies, reads from any member are current, and a watch sees each write once',
+    'READ-1 WATCH-1 during a failover, reads from any member are current and a watch sees each write once',
     async () => {
       const seen: number[] = [];
       const prefix = bytesOf('r/');
@@ -125,7 +125,7 @@ describe('three processes that are killed', () => {
     },
   );
 
-  test('SIGTERM of the leader hands leadership over without a gap to speak of', async () => {
+  test('on SIGTERM, the leader transfers leadership with almost no interruption', async () => {
     const writer = startWriter(client, 'd/');
     await eventually('writes', () => writer.acknowledged.length > 100);
     const leader = await cluster.leader();
@@ -139,7 +139,7 @@ describe('three processes that are killed', () => {
     await cluster.leader();
   });
 
-  test('all members killed at once come back with everything', async () => {
+  test('no data is lost when all members are killed at once', async () => {
     const writer = startWriter(client, 'e/');
     await eventually('writes', () => writer.acknowledged.length > 300);
     await Promise.all(cluster.members.map(({ name }) => cluster.end(name, 'SIGKILL')));
@@ -168,7 +168,7 @@ describe('three processes that are killed', () => {
   }
 });
 
-test('a member that comes late is let in by the leader, and then the leader may die', async (t) => {
+test("the leader admits a member that starts late, and the cluster then survives the leader's death", async (t) => {
   const cluster = await ProcessCluster.start(3);
   t.after(() => cluster.stop());
   cluster.signal('etcd-3', 'SIGSTOP');

@@ -84,8 +84,8 @@ const REQUESTS: readonly (readonly [path: string, body: string])[] = [
 ];
 
 /**
- * Bodies that etcd 3.5 reads in another way than 3.4 and etcd-lite, because of another JSON library: it takes base64 without padding and
- * ignores unknown names of an enumeration, but refuses null.
+ * Bodies that etcd 3.5 parses differently from 3.4 and etcd-lite, because it uses another JSON library: it accepts base64 without padding
+ * and ignores unknown enum names, but rejects null.
  */
 const READ_OTHERWISE = new Set(['null', '{"key":"Zg"}', `{${FOO},"sort_order":"FOO"}`]);
 
@@ -105,7 +105,7 @@ async function post(store: TestStore, path: string, body: string, init: RequestI
   return { status: response.status, type: response.headers.get('content-type'), body: masked(text) };
 }
 
-/** What an answer says, whatever its spaces. Refusals of the JSON library itself have other words in etcd 3.5, and the answer fewer fields. */
+/** The content of a response, ignoring whitespace. In etcd 3.5, errors from the JSON library have other messages and fewer fields. */
 function meaningOf({ status, body }: Answer): unknown {
   if (status === 200)
     return body.split('\n').map((line) => (line === '' ? '' : (JSON.parse(line) as unknown)));
@@ -128,7 +128,7 @@ function masked(text: string): string {
 suite('the JSON gateway', { concurrency: false }, () => {
   const both = targets.every(({ skip }) => skip === false);
 
-  test('answers as etcd does, byte for byte but for ids', { skip: !both && 'no etcd here' }, async () => {
+  test('returns the same bytes as etcd, except for ids', { skip: !both && 'no etcd here' }, async () => {
     const stores: TestStore[] = [];
     try {
       for (const target of targets) stores.push(await target.start());
@@ -178,7 +178,7 @@ suite('the JSON gateway', { concurrency: false }, () => {
   });
 
   for (const target of targets) {
-    test(`streams a watch, one result a line, until the client leaves: ${target.name}`, {
+    test(`streams a watch as one result per line until the client disconnects: ${target.name}`, {
       skip: target.skip,
     }, async () => {
       const store = await target.start();

@@ -13,7 +13,7 @@ interface Store {
   readonly client: EtcdClient;
 }
 
-describe('HashKV of the same history on a real etcd and on ours', {
+describe('HashKV of the same history on etcd and etcd-lite', {
   skip: targets.map(({ skip }) => skip).find((skip) => skip !== false) ?? false,
 }, () => {
   const stores: Store[] = [];
@@ -31,7 +31,7 @@ describe('HashKV of the same history on a real etcd and on ours', {
     }
   });
 
-  /** Makes the same request to both stores and returns their answers. */
+  /** Makes the same request to both stores and returns their responses. */
   const both = <T>(request: (client: EtcdClient) => Promise<T>): Promise<T[]> =>
     Promise.all(stores.map(({ client }) => request(client)));
 
@@ -58,7 +58,7 @@ describe('HashKV of the same history on a real etcd and on ours', {
   const revisionsFrom = (first: number, last: number, count: number): number[] =>
     Array.from({ length: count }, (_, i) => first + Math.floor(((last - first) * i) / (count - 1)));
 
-  test('is equal at every revision: puts, deletions, transactions, leases, any bytes', async () => {
+  test('is equal at every revision, with puts, deletions, transactions, leases and binary data', async () => {
     const random = seededRandom(SEED);
     const pick = (count: number): number => random.int(count);
     const key = (): Buffer => Buffer.from(`k${pick(12)}`);
@@ -86,7 +86,7 @@ describe('HashKV of the same history on a real etcd and on ours', {
     await compare([0, ...revisionsFrom(2, must(last).header.revision, 40)]);
   });
 
-  test('is equal after compactions, at every revision since', async () => {
+  test('is equal at every remaining revision after compactions', async () => {
     const [first] = await both((client) => client.range({ key: Buffer.from('a') }));
     const last = must(first).header.revision;
     for (const revision of revisionsFrom(Math.floor(last / 3), last, 4)) {
@@ -96,7 +96,7 @@ describe('HashKV of the same history on a real etcd and on ours', {
     }
   });
 
-  test('is equal when the last keys are deleted, and that is compacted', async () => {
+  test('is equal after the last keys are deleted and compacted', async () => {
     const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
     const [first] = await both((client) => client.deleteRange(everything));
     const gone = must(first).header.revision;
@@ -110,7 +110,7 @@ describe('HashKV of the same history on a real etcd and on ours', {
     }
   });
 
-  test('is equal after a revoked lease took its keys', async () => {
+  test('is equal after revoking a lease deletes its keys', async () => {
     await both((client) => client.leaseGrant({ ID: 77, TTL: 3600 }));
     for (const name of ['b', 'a', 'c'])
       await both((client) => client.put({ key: Buffer.from(name), lease: 77 }));

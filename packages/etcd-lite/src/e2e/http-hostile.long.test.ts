@@ -8,7 +8,7 @@ import { targets } from '../testing/targets.ts';
 const CLOSED = 'closed';
 const PATIENCE_MS = 3000;
 
-suite('HTTP from clients that mean harm, or nothing in particular', () => {
+suite('malformed and hostile HTTP requests', () => {
   let store: TestStore;
   let port: number;
   before(async () => {
@@ -17,7 +17,7 @@ suite('HTTP from clients that mean harm, or nothing in particular', () => {
   });
   after(() => store.stop());
 
-  /** The status of the answer, or a text if there was none. */
+  /** The status of the response, or a text if there was none. */
   function send(raw: string | Buffer): Promise<string> {
     return new Promise((resolve, reject) => {
       const socket = connect(port, '127.0.0.1', () => socket.write(raw));
@@ -46,36 +46,44 @@ suite('HTTP from clients that mean harm, or nothing in particular', () => {
     ]);
 
   const cases: readonly (readonly [string, string | Buffer, string])[] = [
-    ['no HTTP at all', '\u0000\u0001\u0002\r\n\r\n', '400'],
-    ['a request line without an end', `GET /${'a'.repeat(100_000)}`, '431'],
+    ['not HTTP', '\u0000\u0001\u0002\r\n\r\n', '400'],
+    ['an unterminated request line', `GET /${'a'.repeat(100_000)}`, '431'],
     ['too many headers', `GET /health HTTP/1.1\r\n${'X-A: b\r\n'.repeat(20_000)}\r\n`, '431'],
-    ['a path that leads nowhere', 'GET //evil/../../etc/passwd?%%% HTTP/1.1\r\nHost: x\r\n\r\n', '404'],
-    ['a URL that is none', 'GET http://[::bad/health HTTP/1.1\r\nHost: x\r\n\r\n', '400'],
+    ['an unknown path', 'GET //evil/../../etc/passwd?%%% HTTP/1.1\r\nHost: x\r\n\r\n', '404'],
+    ['an invalid URL', 'GET http://[::bad/health HTTP/1.1\r\nHost: x\r\n\r\n', '400'],
     ['a proxy’s request', 'CONNECT example.com:443 HTTP/1.1\r\nHost: x\r\n\r\n', CLOSED],
-    ['a method nobody knows', 'BREW /health HTTP/1.1\r\nHost: x\r\n\r\n', '400'],
+    ['an unknown method', 'BREW /health HTTP/1.1\r\nHost: x\r\n\r\n', '400'],
     [
       'two lengths',
       'POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n{}',
       '400',
     ],
-    ['JSON nested deeper than anybody needs', post('/v3/kv/txn', '{"compare":'.repeat(50_000)), '400'],
-    ['brackets for ever', post('/v3/kv/range', '['.repeat(1_000_000)), '400'],
+    ['deeply nested JSON', post('/v3/kv/txn', '{"compare":'.repeat(50_000)), '400'],
+    ['a long run of opening brackets', post('/v3/kv/range', '['.repeat(1_000_000)), '400'],
     [
       'a number of a million digits',
       post('/v3/kv/range', `{"key":"YQ==","revision":${'9'.repeat(1_000_000)}}`),
       '400',
     ],
-    ['a body beyond all limits', post('/v3/kv/put', `{"key":"${'A'.repeat(8_000_000)}"}`), '429'],
-    ['bytes that are no text', post('/v3/kv/range', Buffer.from([0x7b, 0xff, 0xfe, 0x80, 0x7d])), '400'],
-    ['names of every object', post('/v3/kv/range', '{"__proto__":{"key":"YQ=="},"constructor":1}'), '400'],
+    ['an oversized body', post('/v3/kv/put', `{"key":"${'A'.repeat(8_000_000)}"}`), '429'],
+    [
+      'bytes that are not valid text',
+      post('/v3/kv/range', Buffer.from([0x7b, 0xff, 0xfe, 0x80, 0x7d])),
+      '400',
+    ],
+    [
+      'property names of Object.prototype',
+      post('/v3/kv/range', '{"__proto__":{"key":"YQ=="},"constructor":1}'),
+      '400',
+    ],
     [
       'a bad chunk',
       'POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n',
       '400',
     ],
-    ['a stream of broken values', post('/v3/watch', '}}}}'.repeat(1000)), '400'],
+    ['a stream of malformed values', post('/v3/watch', '}}}}'.repeat(1000)), '400'],
     [
-      'a wish for another protocol',
+      'an upgrade to another protocol',
       'GET /health HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n',
       '200',
     ],
@@ -88,7 +96,7 @@ suite('HTTP from clients that mean harm, or nothing in particular', () => {
     });
   }
 
-  test('a body that comes byte by byte costs no more than one at once', async () => {
+  test('a body sent byte by byte costs no more than one sent at once', async () => {
     const body = `{"key":"${'QUFB'.repeat(50_000)}"}`;
     const startMs = performance.now();
     const response = await fetch(`${store.endpoints[0]}/v3/lease/keepalive`, {

@@ -57,7 +57,7 @@ for (const target of targets) {
       assert.equal((await client.put({ key: b('a'), value: b('2') })).header.revision, 3);
     });
 
-    test('a key counts its versions, and starts over after a deletion', async () => {
+    test("a key's version increases with each put and restarts after a deletion", async () => {
       const { kvs } = await client.range({ key: b('a') });
       assert.deepEqual(
         kvs.map(({ createRevision, modRevision, version }) => ({ createRevision, modRevision, version })),
@@ -72,7 +72,7 @@ for (const target of targets) {
       assert.equal((await client.range({ key: b('a') })).kvs[0]?.version, 1);
     });
 
-    test('deleting nothing makes no revision', async () => {
+    test('deleting a missing key does not create a revision', async () => {
       const before = (await client.range({ key: b('a') })).header.revision;
       const answer = await client.deleteRange({ key: b('absent') });
       assert.deepEqual([answer.deleted, answer.header.revision], [0, before]);
@@ -120,7 +120,7 @@ for (const target of targets) {
       assert.deepEqual(await keysOf({ ...prefix, maxModRevision: modRevision - 1 }), ['r/2', 'r/3']);
     });
 
-    test('an old revision can be read, and the header tells the current one', async () => {
+    test('an old revision can be read, and the header has the current one', async () => {
       const { header } = await client.put({ key: b('old'), value: b('1') });
       await client.put({ key: b('old'), value: b('2') });
       const answer = await client.range({ key: b('old'), revision: header.revision });
@@ -145,7 +145,7 @@ for (const target of targets) {
       );
     });
 
-    test('an absent key compares as zeros, but has no value', async () => {
+    test('a missing key compares as zero, but has no value', async () => {
       const compare = async (one: NonNullable<TxnRequest['compare']>[number] | object): Promise<boolean> =>
         (await client.txn({ compare: [one] })).succeeded;
       assert.equal(await compare({ key: b('none'), target: CompareTarget.VERSION, version: 0 }), true);
@@ -184,7 +184,7 @@ for (const target of targets) {
       );
     });
 
-    test('nested transactions decide before anything is written', async () => {
+    test('nested transactions choose their branches before anything is written', async () => {
       const nested: Init<RequestOp> = {
         requestTxn: {
           compare: [{ key: b('n'), target: CompareTarget.VERSION, version: 0 }],
@@ -197,7 +197,7 @@ for (const target of targets) {
       assert.equal(textOf((await client.range({ key: b('nested') })).kvs[0]?.value ?? b('')), 'absent');
     });
 
-    test('put keeps value or lease on request, and gives the previous pair', async () => {
+    test('put can keep the value or the lease, and can return the previous key-value pair', async () => {
       await client.put({ key: b('p'), value: b('1') });
       const { prevKv } = await client.put({ key: b('p'), ignoreValue: true, prevKv: true });
       assert.equal(textOf(prevKv?.value ?? b('')), '1');
@@ -205,7 +205,7 @@ for (const target of targets) {
       assert.deepEqual([textOf(kvs[0]?.value ?? b('')), kvs[0]?.version], ['1', 2]);
     });
 
-    test('refusals have the code and the words that clients know', async () => {
+    test('errors have the codes and messages that clients expect', async () => {
       const many = Array.from({ length: 129 }, (_, i) => put(`m${i}`, ''));
       const cases: [string, () => Promise<unknown>, [number, string]][] = [
         ['no key', () => client.put({ value: b('x') }), [3, 'etcdserver: key is not provided']],
@@ -221,7 +221,7 @@ for (const target of targets) {
           [3, 'etcdserver: lease is provided'],
         ],
         [
-          'ignore on absent',
+          'ignoreValue for a missing key',
           () => client.put({ key: b('absent'), ignoreValue: true }),
           [3, 'etcdserver: key not found'],
         ],
@@ -271,7 +271,7 @@ for (const target of targets) {
           [11, 'etcdserver: too large lease TTL'],
         ],
         [
-          'move to nobody',
+          'MoveLeader to an unknown member',
           () => client.moveLeader(store.endpoints[0] ?? '', 42),
           [9, 'etcdserver: bad leader transferee'],
         ],
@@ -298,7 +298,7 @@ for (const target of targets) {
       assert.deepEqual(await keysOf({ key: b('not-written') }), []);
     });
 
-    test('compaction forgets what is older, keeps what is current, and is refused twice', async () => {
+    test('compaction discards old revisions, keeps current values, and cannot be repeated', async () => {
       await client.put({ key: b('c'), value: b('1') });
       const { header } = await client.put({ key: b('c'), value: b('2') });
       await client.put({ key: b('c'), value: b('3') });

@@ -17,7 +17,7 @@ const garbage = frameOf(Buffer.from([0xff, 0xff]));
 
 type Words = readonly [status: string, text: string];
 
-/** `later` is the answer of etcd 3.5, whose newer gRPC library has other words. */
+/** `later` is the response of etcd 3.5, whose newer gRPC library has different messages. */
 const cases: readonly (readonly [title: string, call: RawRequest, ...Words, later?: Words])[] = [
   [
     'an unknown method',
@@ -27,13 +27,13 @@ const cases: readonly (readonly [title: string, call: RawRequest, ...Words, late
   ],
   ['an unknown service', { path: '/nope.X/Y' }, '12', 'unknown service nope.X'],
   [
-    'bytes that are no message',
+    'bytes that are not a valid message',
     { path: RANGE, pieces: [garbage] },
     '13',
     'grpc: error unmarshalling request: unexpected EOF',
   ],
   [
-    'the same on a stream',
+    'invalid bytes on a stream',
     { path: WATCH, pieces: [garbage] },
     '13',
     'grpc: failed to unmarshal the received message unexpected EOF',
@@ -41,14 +41,20 @@ const cases: readonly (readonly [title: string, call: RawRequest, ...Words, late
   ],
   ['no message', { path: RANGE, pieces: [] }, '2', 'EOF'],
   [
-    'no message where a stream answers',
+    'a server-streaming call without a request',
     { path: SNAPSHOT, pieces: [] },
     '2',
     'EOF',
     ['13', 'cardinality violation: received no request message from non-client-streaming RPC'],
   ],
   ['half a message', { path: RANGE, pieces: [request.subarray(0, 6)] }, '2', 'unexpected EOF'],
-  ['half a prefix', { path: RANGE, pieces: [request.subarray(0, 3)] }, '2', 'unexpected EOF', ['2', 'EOF']],
+  [
+    'half a length prefix',
+    { path: RANGE, pieces: [request.subarray(0, 3)] },
+    '2',
+    'unexpected EOF',
+    ['2', 'EOF'],
+  ],
   [
     'a message that is too large',
     { path: PUT, pieces: [frameOf(Buffer.alloc(3_000_000))] },
@@ -90,7 +96,7 @@ for (const target of targets) {
 
     const isLater = target.name === 'etcd' && !isEtcd34;
     for (const [title, call, status, text, later] of cases) {
-      test(`${title} has its status`, async () => {
+      test(`${title} gets the expected status`, async () => {
         const answer = await rawCall(session, call);
         assert.deepEqual([answer.status, answer.text], isLater && later ? later : [status, text]);
         assert.equal(answer.headers[':status'], 200);
@@ -98,7 +104,7 @@ for (const target of targets) {
       });
     }
 
-    test('the connection lives through all of it, and so does the store through garbage', async () => {
+    test('the connection survives malformed calls, and the store survives garbage', async () => {
       const { hostname, port } = new URL(store.endpoints[0] ?? '');
       for (const bytes of [
         Buffer.alloc(10_000, 0xff),

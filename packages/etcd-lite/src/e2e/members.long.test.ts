@@ -9,8 +9,8 @@ const PROGRAMS: readonly Program[] = [['etcd'], [process.execPath, MAIN]];
 const EXISTING = '--initial-cluster-state=existing';
 
 /**
- * Members are listed by their ids, which are partly random, and warnings of a newer etcdctl contain ports and places in its memory. And etcd 3.4 refuses learners with a code that makes clients try again, which
- * later releases and etcd-lite do not.
+ * Normalizes etcdctl's output. Members are listed by id, which is partly random, and a newer etcdctl's warnings contain ports and memory
+ * addresses. Also, etcd 3.4 rejects requests to learners with a code that makes clients retry, unlike later releases and etcd-lite.
  */
 function comparable(text: string): string {
   const lines = text
@@ -75,7 +75,7 @@ async function story(program: Program): Promise<string[]> {
     await tell('m1', 'member', 'list');
     await tell('m1', 'member', 'promote', two);
     await tell('m1', 'member', 'list');
-    await eventually('the promoted serves', async () =>
+    await eventually('the promoted member serves', async () =>
       (await cluster.etcdctl('m2', 'get', 'k')).startsWith('k\nv'),
     );
     await tell('m1', 'member', 'update', two, '--peer-urls=http://127.0.0.1:1');
@@ -89,7 +89,7 @@ async function story(program: Program): Promise<string[]> {
 }
 
 describe('etcdctl member …', { skip: !isInstalled('etcd') && 'no etcd here' }, () => {
-  test('says the same of our cluster as of one of the machine’s etcd, refusals included', async () => {
+  test('prints the same output for etcd-lite as for the installed etcd, including errors', async () => {
     const [theirs = [], ours = []] = await Promise.all(PROGRAMS.map(story));
     assert.deepEqual(ours, theirs);
   });
@@ -115,7 +115,7 @@ describe('a cluster that grows and shrinks', { concurrency: 2 }, () => {
           `${name} is added`,
           async () => {
             const said = await cluster.etcdctl('m1', 'member', 'add', name, peer);
-            // A request without a timely answer may have added the member all the same.
+            // A request that timed out may still have added the member.
             return /added to cluster|Peer URLs already exists/.test(said);
           },
           30_000,
@@ -127,7 +127,7 @@ describe('a cluster that grows and shrinks', { concurrency: 2 }, () => {
         await eventually(`${name} serves`, serves, 30_000, 200);
       }
 
-      test('grows from one to five and shrinks to three, and every write is on those that are left', async () => {
+      test('grows from one member to five and shrinks to three without losing a write', async () => {
         cluster.start('m1');
         await eventually('m1', async () => /OK/.test(await cluster.etcdctl('m1', 'put', 'k', '1')), 20_000);
         const names = ['m1'];
@@ -150,7 +150,7 @@ describe('a cluster that grows and shrinks', { concurrency: 2 }, () => {
             300,
           );
           assert.ok(child);
-          assert.equal(await cluster.ended(child), 0, 'a removed member ends by itself');
+          assert.equal(await cluster.ended(child), 0, 'a removed member exits');
           await cluster.says([gone], /the member has been permanently removed from the cluster/);
         }
         let all = '';
@@ -162,7 +162,7 @@ describe('a cluster that grows and shrinks', { concurrency: 2 }, () => {
         assert.equal(answerLines(await cluster.etcdctl('m4', 'member', 'list')).length, 3);
       });
 
-      test('a removed member that is started with its old data says why it ends', async () => {
+      test('a removed member that is started with its old data exits and logs the reason', async () => {
         const child = cluster.start('m2', ['m1'], EXISTING);
         assert.equal(await cluster.ended(child), 0);
       });

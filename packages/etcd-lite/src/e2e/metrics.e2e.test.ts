@@ -23,7 +23,7 @@ async function typesOf({ endpoints: [endpoint] }: TestStore): Promise<Map<string
 
 const both = targets.every(({ skip }) => skip === false);
 
-test('metrics have the names and types that etcd’s have', { skip: !both && 'no etcd here' }, async () => {
+test("metrics have the same names and types as etcd's", { skip: !both && 'no etcd here' }, async () => {
   const stores: TestStore[] = [];
   try {
     for (const target of targets) stores.push(await target.start());

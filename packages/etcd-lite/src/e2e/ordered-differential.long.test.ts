@@ -16,14 +16,14 @@ const KEYS = 12;
 const RANGES = 600;
 const { skip } = BothStores;
 
-describe('answered as a real etcd answers it', { skip }, () => {
+describe('responses match those of etcd', { skip }, () => {
   let both: BothStores;
   before(async () => {
     both = await BothStores.start();
   });
   after(() => both.stop());
 
-  /** Makes the same call to both stores and compares the answers. */
+  /** Makes the same call to both stores and compares the responses. */
   async function same(what: string, call: (client: EtcdClient) => Promise<unknown>): Promise<void> {
     const [theirs, ours] = await both.outcomes(call);
     assert.deepEqual(withoutSeconds(ours), withoutSeconds(theirs), what);
@@ -46,7 +46,7 @@ describe('answered as a real etcd answers it', { skip }, () => {
     }
   });
 
-  test('leases: granted, attached, asked for, listed, revoked', async () => {
+  test('leases are granted, attached, queried, listed and revoked', async () => {
     const steps: readonly [string, (client: EtcdClient) => Promise<unknown>][] = [
       ['grant', (client) => client.leaseGrant({ ID: 100, TTL: 500 })],
       ['grant a short one', (client) => client.leaseGrant({ ID: 101, TTL: 1 })],
@@ -67,8 +67,8 @@ describe('answered as a real etcd answers it', { skip }, () => {
         'keep the lease of a',
         (client) => client.put({ key: b('l/a'), value: b('3'), ignoreLease: true, prevKv: true }),
       ],
-      ['ask where b hangs', (client) => client.leaseTimeToLive({ ID: 100, keys: true })],
-      ['ask where a hangs', (client) => client.leaseTimeToLive({ ID: 104, keys: true })],
+      ["time to live of b's lease", (client) => client.leaseTimeToLive({ ID: 100, keys: true })],
+      ["time to live of a's lease", (client) => client.leaseTimeToLive({ ID: 104, keys: true })],
       [
         'compare leases',
         (client) => client.txn({ compare: [{ key: b('l/a'), target: 4, lease: 104 }], success: [] }),
@@ -76,7 +76,7 @@ describe('answered as a real etcd answers it', { skip }, () => {
       ['revoke', (client) => client.leaseRevoke({ ID: 100 })],
       ['b is gone', (client) => client.range({ key: b('l/'), rangeEnd: b('l0') })],
       ['delete a', (client) => client.deleteRange({ key: b('l/a'), prevKv: true })],
-      ['nothing hangs on it', (client) => client.leaseTimeToLive({ ID: 104, keys: true })],
+      ['a lease without keys', (client) => client.leaseTimeToLive({ ID: 104, keys: true })],
       [
         'list',
         async (client) =>

@@ -11,7 +11,7 @@ const PROGRAMS: readonly (readonly [what: string, program: Program])[] = [
 ];
 
 for (const [what, program] of PROGRAMS) {
-  describe(`${what}: a member whose address for the others changes`, {
+  describe(`${what}: a member whose peer URL changes`, {
     skip: !isInstalled(program[0]) && 'no etcd here',
     concurrency: 1,
   }, () => {
@@ -32,7 +32,7 @@ for (const [what, program] of PROGRAMS) {
       cluster.start(name, NAMES);
       await cluster.serves(name);
     };
-    /** Checks that nothing can be decided without this member while another one is down. */
+    /** Checks that the cluster needs this member for a quorum while another one is down. */
     const isNeeded = async (): Promise<void> => {
       await cluster.end('m2');
       await cluster.serves('m1');
@@ -41,7 +41,7 @@ for (const [what, program] of PROGRAMS) {
       await cluster.serves('m2');
     };
 
-    test('is found there, when the cluster was told and it is started again', async () => {
+    test('is reachable at the new URL after a member update and a restart', async () => {
       await cluster.move('m3');
       await update(cluster.member('m3').peer);
       await startAgain('m3');
@@ -52,7 +52,7 @@ for (const [what, program] of PROGRAMS) {
       await isNeeded();
     });
 
-    test('is answered there also when the cluster was not told, and may be told later', async () => {
+    test('is reachable at the new URL before the member update, which can follow later', async () => {
       // The original flag, which a member with data ignores.
       const flag = cluster.initialCluster(...NAMES);
       await cluster.move('m3');
@@ -64,14 +64,14 @@ for (const [what, program] of PROGRAMS) {
       await isNeeded();
     });
 
-    test('is found at the second of its URLs, when nobody is at the first', async () => {
+    test('is reachable at its second URL if nothing listens on the first', async () => {
       await update('http://127.0.0.1:1', cluster.member('m3').peer);
       await startAgain('m1');
       await isNeeded();
     });
   });
 
-  test(`${what}: members find each other when nobody is at the first of two URLs that each has`, {
+  test(`${what}: members connect through their second URLs if nothing listens on the first`, {
     skip: !isInstalled(program[0]) && 'no etcd here',
   }, async (t) => {
     const cluster = await GrowingCluster.create(program);

@@ -55,7 +55,7 @@ suite('the process', { concurrency: false }, () => {
     return child;
   }
 
-  test('starts by the words of a script for etcd, wherever it is', async () => {
+  test('starts with the arguments of a typical etcd script', async () => {
     const [client, peer] = [await freePort(), await freePort()];
     const url = `http://127.0.0.1:${client}`;
     const peerUrl = `http://127.0.0.1:${peer}`;
@@ -69,7 +69,7 @@ suite('the process', { concurrency: false }, () => {
     await endProcess(child);
   });
 
-  test('starts by variables, or by a configuration file, with listeners of their own for HTTP and metrics', async () => {
+  test('starts from environment variables or a configuration file, with separate listeners for HTTP and metrics', async () => {
     const ports = await Promise.all(Array.from({ length: 4 }, () => freePort()));
     const [client, peer, http, metrics] = ports.map((port) => `http://127.0.0.1:${port}`);
     const settings: Record<string, string> = {
@@ -116,7 +116,7 @@ suite('the process', { concurrency: false }, () => {
   const refused: readonly (readonly [string, readonly string[], number, RegExp])[] = [
     ['an unknown flag', ['--nam=x'], 2, /flag provided but not defined: -nam \(did you mean --name\?\)/],
     ['a word', ['serve'], 2, /'serve' is neither a flag nor a tool/],
-    ['what makes no sense', ['--heartbeat-interval=900'], 1, /should be at least as 5 times/],
+    ['inconsistent settings', ['--heartbeat-interval=900'], 1, /should be at least as 5 times/],
     [
       'https without a certificate',
       ['--listen-peer-urls=https://127.0.0.1:1'],
@@ -124,15 +124,20 @@ suite('the process', { concurrency: false }, () => {
       /TLS key\/cert .* must be provided/,
     ],
     [
-      'a certificate that is not there',
+      'a missing certificate file',
       ['--cert-file=none.pem', '--key-file=none.pem'],
       1,
       /no such file .*'none\.pem' \(one of --cert-file/,
     ],
-    ['a data directory that is none', [`--data-dir=${MAIN}`], 1, /cannot use --data-dir .* is not a folder/],
+    [
+      'a data directory that is not a directory',
+      [`--data-dir=${MAIN}`],
+      1,
+      /cannot use --data-dir .* is not a directory/,
+    ],
   ];
   for (const [title, argv, code, message] of refused) {
-    test(`ends with ${code} for ${title}`, () => {
+    test(`exits with ${code} for ${title}`, () => {
       const { status, stderr } = spawnSync(process.execPath, [MAIN, ...argv], {
         cwd: folder,
         encoding: 'utf8',
@@ -142,14 +147,14 @@ suite('the process', { concurrency: false }, () => {
     });
   }
 
-  test('says its version as etcd does, and what it can be told', () => {
+  test("prints its version in etcd's format, and its help", () => {
     const run = (flag: string): string =>
       spawnSync(process.execPath, [MAIN, flag], { encoding: 'utf8' }).stdout;
     assert.match(run('--version'), /^etcd Version: 3\.5\.\d+\n/);
     assert.match(run('-h'), /--listen-client-urls list/);
   });
 
-  test('counts what it does, under etcd’s names, over HTTP/1.1 and HTTP/2', async () => {
+  test("serves metrics under etcd's names, over HTTP/1.1 and HTTP/2", async () => {
     const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
     start([
       MAIN,

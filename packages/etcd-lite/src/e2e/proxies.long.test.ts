@@ -11,7 +11,7 @@ import { isInstalled, targets } from '../testing/targets.ts';
 const PROXIES = ['grpc-proxy', 'gateway'] as const;
 
 for (const proxy of PROXIES) {
-  describe(`etcd ${proxy} before our store`, { skip: !isInstalled('etcd') && 'no etcd here' }, () => {
+  describe(`etcd ${proxy} in front of etcd-lite`, { skip: !isInstalled('etcd') && 'no etcd here' }, () => {
     let store: TestStore;
     let child: ChildProcess;
     let client: EtcdClient;
@@ -34,7 +34,7 @@ for (const proxy of PROXIES) {
       await store.stop();
     });
 
-    test('reads, writes, transactions and leases go through', async () => {
+    test('forwards reads, writes, transactions and leases', async () => {
       const key = Buffer.from('k');
       const { ID } = await client.leaseGrant({ TTL: 60 });
       await client.put({ key, value: Buffer.from('1'), lease: ID });
@@ -57,7 +57,7 @@ for (const proxy of PROXIES) {
       assert.equal((await client.range({ key })).count, 0);
     });
 
-    test('a watch sees what comes, and what was', async () => {
+    test('a watch sees both past and new events', async () => {
       const key = Buffer.from('watched');
       const { header } = await client.put({ key, value: Buffer.from('before') });
       const seen: string[] = [];

@@ -43,13 +43,13 @@ for (const target of targets) {
     }
 
     if (target.name === 'etcd') {
-      test('before 3.7 is answered so that clients fall back to Range', async () => {
+      test('before 3.7, returns an error that makes clients fall back to Range', async () => {
         await assert.rejects(stream(EVERYTHING), { code: StatusCode.UNIMPLEMENTED });
       });
       return;
     }
 
-    test('merged is the answer of Range; the header comes with the last part', async () => {
+    test('the merged parts equal the Range response, and the last part has the header', async () => {
       for (let i = 0; i < 20; i++) {
         const success = Array.from({ length: 100 }, (_, j) => ({
           requestPut: { key: Buffer.from(`k${i * 100 + j}`), value: Buffer.alloc(400, i) },
@@ -71,7 +71,7 @@ for (const target of targets) {
       }
     });
 
-    test('refuses what Range refuses, and what cannot come in parts', async () => {
+    test('rejects invalid ranges and options that cannot be streamed', async () => {
       const cases: readonly [request: Init<RangeRequest>, code: number, text: RegExp][] = [
         [{}, 3, /key is not provided/],
         [{ ...EVERYTHING, revision: 999 }, 11, /future revision/],

@@ -52,7 +52,7 @@ for (const target of targets) {
       return kvs.map(({ key }) => textOf(key));
     }
 
-    test('a lock is a key below its name, called by the lease, and is there for one at a time', async () => {
+    test("a lock is a key named after the lease, under the lock's name, and has one holder at a time", async () => {
       const [one, two, three] = [await lease(0xa1), await lease(0xa2), await lease(0xa3)];
       const first = await lock('l', one);
       assert.equal(textOf(first.key), 'l/a1');
@@ -64,14 +64,14 @@ for (const target of targets) {
       }
       assert.deepEqual(order, []);
       await client.call('Lock', 'Unlock', { key: first.key });
-      await eventually('the next has it', () => order.length === 1);
+      await eventually('the next waiter has the lock', () => order.length === 1);
       // When a lease ends, the lock that belongs to it is released.
       await client.call('Lease', 'LeaseRevoke', { ID: two });
       await Promise.all(waiting);
       assert.deepEqual(order, ['l/a2', 'l/a3']);
     });
 
-    test('who holds a lock gets it again, and without a lease a new one', async () => {
+    test('the holder can acquire a lock again, and a caller without a lease gets a new one', async () => {
       const id = await lease(0xb1);
       const first = await lock('again', id);
       const second = await lock('again', id);
@@ -80,7 +80,7 @@ for (const target of targets) {
       assert.match(textOf(own.key), /^own\/[0-9a-f]+$/);
     });
 
-    test('who gives up waiting is out of the queue', async () => {
+    test('a caller that stops waiting is removed from the queue', async () => {
       await lock('q', await lease(0xc1));
       const id = await lease(0xc2);
       const leaving = new AbortController();
@@ -93,15 +93,15 @@ for (const target of targets) {
       await eventually('it is in the queue', async () => (await keys('q/')).length === 2);
       leaving.abort();
       await assert.rejects(asked);
-      await eventually('it is out of it', async () => (await keys('q/')).length === 1);
+      await eventually('it has left the queue', async () => (await keys('q/')).length === 1);
     });
 
-    test('a lease that is not there holds nothing', async () => {
+    test('an unknown lease cannot hold a lock', async () => {
       const outcome = await client.outcome('Lock', 'Lock', { name: b('x'), lease: 4711 });
       assert.match(outcome, /etcdserver: requested lease not found$/);
     });
 
-    test('one is elected, proclaims, and is followed by the next when it resigns', async () => {
+    test('a leader is elected, proclaims a value, and is succeeded by the next candidate when it resigns', async () => {
       const [one, two] = [await lease(0xd1), await lease(0xd2)];
       const nobody = await client.outcome('Election', 'Leader', { name: b('e') });
       assert.equal(nobody, 'UNKNOWN election: no leader');
@@ -116,7 +116,7 @@ for (const target of targets) {
       const { leader } = await campaign('e', one, 'first');
       assert.equal(textOf(leader.key), 'e/d1');
       const next = campaign('e', two, 'second');
-      await eventually('it stands for election', async () => (await keys('e/')).length === 2);
+      await eventually('it is a candidate', async () => (await keys('e/')).length === 2);
       await client.call('Election', 'Proclaim', { leader, value: b('changed') });
       const { kv } = await client.call<LeaderResponse>('Election', 'Leader', { name: b('e') });
       assert.deepEqual([textOf(kv.value), kv.createRevision], ['changed', leader.rev]);
@@ -134,7 +134,7 @@ for (const target of targets) {
       observed.cancel();
     });
 
-    test('who stands again may have changed the value', async () => {
+    test('campaigning again can change the value', async () => {
       const id = await lease(0xe1);
       await campaign('v', id, 'one');
       const { leader } = await campaign('v', id, 'two');
@@ -142,12 +142,12 @@ for (const target of targets) {
       assert.deepEqual([textOf(kv.value), kv.createRevision], ['two', leader.rev]);
     });
 
-    test('who does not say whom is told to', async () => {
+    test('requests without a leader key are rejected', async () => {
       for (const rpc of ['Proclaim', 'Resign'])
         assert.equal(await client.outcome('Election', rpc), 'UNKNOWN "leader" field must be provided');
     });
 
-    test('a lock needs the rights to its key', async () => {
+    test('a lock requires permission for its key', async () => {
       await makeUsers(client);
       const id = await lease(0xf1);
       await withAuth(client, async () => {
@@ -167,7 +167,7 @@ for (const target of targets) {
       });
     });
 
-    test('gRPC health checks find the server serving, and no service by name', async () => {
+    test('gRPC health checks report the server as serving, and named services as unknown', async () => {
       const { status } = await client.call<HealthCheckResponse>('Health', 'Check');
       assert.equal(status, ServingStatus.SERVING);
       assert.equal(

@@ -10,7 +10,7 @@ interface Case {
   readonly service: Service;
   readonly rpc: string;
   readonly request: object;
-  /** The answer of etcd-lite if it deliberately differs from that of etcd 3.4, and the reason. Later releases may answer alike. */
+  /** etcd-lite's response if it deliberately differs from that of etcd 3.4, and the reason. Later etcd releases may match etcd-lite. */
   readonly ours?: { readonly answer: Refusal | 'ok'; readonly because: string };
 }
 
@@ -36,22 +36,22 @@ const INVALID_ARGUMENT = 3;
 /** Each request is invalid in a different way. The store has some versions of `a`, of which the first are compacted. */
 const CASES: readonly Case[] = [
   kv('put without a key', 'Put', { value: b('x') }),
-  kv('put with a value and without', 'Put', { key, value: b('x'), ignoreValue: true }),
-  kv('put with a lease and without', 'Put', { key, lease: 5, ignoreLease: true }),
-  kv('put that keeps the value of nothing', 'Put', { key: b('absent'), ignoreValue: true }),
-  kv('put that keeps the lease of nothing', 'Put', { key: b('absent'), value: b('x'), ignoreLease: true }),
+  kv('put with both a value and ignoreValue', 'Put', { key, value: b('x'), ignoreValue: true }),
+  kv('put with both a lease and ignoreLease', 'Put', { key, lease: 5, ignoreLease: true }),
+  kv('put with ignoreValue for a missing key', 'Put', { key: b('absent'), ignoreValue: true }),
+  kv('put with ignoreLease for a missing key', 'Put', { key: b('absent'), value: b('x'), ignoreLease: true }),
   kv('put with an unknown lease', 'Put', { key, value: b('x'), lease: 4711 }),
   kv('put with a negative lease', 'Put', { key, value: b('x'), lease: -5 }),
-  kv('put of too much', 'Put', { key, value: Buffer.alloc(1_600_000) }),
+  kv('put that is too large', 'Put', { key, value: Buffer.alloc(1_600_000) }),
   kv('put of a key of a megabyte', 'Put', { key: Buffer.alloc(1_600_000, 1) }),
   kv('range without a key', 'Range', {}),
   kv('range without a key, with an end', 'Range', { rangeEnd: b('z') }),
-  kv('range of the future', 'Range', { key, revision: FUTURE }),
-  kv('range of what was compacted', 'Range', { key, revision: 2 }),
-  kv('range of a negative revision', 'Range', { key, revision: -1 }),
+  kv('range at a future revision', 'Range', { key, revision: FUTURE }),
+  kv('range at a compacted revision', 'Range', { key, revision: 2 }),
+  kv('range at a negative revision', 'Range', { key, revision: -1 }),
   kv('range with a negative limit', 'Range', { key, limit: -1 }),
   kv(
-    'range in an order that is none',
+    'range with an invalid sort order',
     'Range',
     { key, sortOrder: 7 },
     {
@@ -61,26 +61,26 @@ const CASES: readonly Case[] = [
   ),
   kv('delete without a key', 'DeleteRange', {}),
   kv('delete without a key, with an end', 'DeleteRange', { rangeEnd: b('z') }),
-  kv('compaction of the future', 'Compact', { revision: FUTURE }),
-  kv('compaction once more', 'Compact', { revision: 3 }),
-  kv('compaction of nothing', 'Compact', {}),
+  kv('compaction at a future revision', 'Compact', { revision: FUTURE }),
+  kv('repeated compaction', 'Compact', { revision: 3 }),
+  kv('compaction at revision 0', 'Compact', {}),
   kv('compaction of a negative revision', 'Compact', { revision: -7 }),
-  txn('txn of too many operations', many(129, put)),
-  txn('txn of too many comparisons', [], {
+  txn('txn with too many operations', many(129, put)),
+  txn('txn with too many comparisons', [], {
     compare: Array.from({ length: 129 }, () => ({ key, version: 1 })),
   }),
-  txn('txn of too many failures', [], { failure: many(129, get) }),
-  txn('txn of as many operations as may be', many(128, get)),
-  txn('txn of too many operations in a nested one', [{ requestTxn: { success: many(129, get) } }]),
+  txn('txn with too many operations in the failure branch', [], { failure: many(129, get) }),
+  txn('txn with the maximum number of operations', many(128, get)),
+  txn('txn with too many operations in a nested txn', [{ requestTxn: { success: many(129, get) } }]),
   txn('txn that puts a key twice', [put('d'), put('d')]),
   txn('txn that puts a key twice, once nested', [put('d'), { requestTxn: { success: [put('d')] } }]),
   txn('txn that puts a key in both branches of a nested one', [
     { requestTxn: { success: [put('d')], failure: [put('d')] } },
   ]),
-  txn('txn that puts what it deletes', [put('d'), del('d')]),
-  txn('txn that puts into what it deletes', [del('c', 'e'), put('d')]),
+  txn('txn that puts and deletes a key', [put('d'), del('d')]),
+  txn('txn that puts a key into a range that it deletes', [del('c', 'e'), put('d')]),
   txn('txn that deletes twice', [del('c', 'e'), del('d')]),
-  txn('txn that deletes in a nested one what it puts', [
+  txn('txn that puts a key and deletes it in a nested txn', [
     put('d'),
     { requestTxn: { success: [del('c', 'e')] } },
   ]),
@@ -89,70 +89,80 @@ const CASES: readonly Case[] = [
   txn('txn with a deletion without a key', [{ requestDeleteRange: {} }]),
   txn('txn with a comparison without a key', [], { compare: [{ version: 1 }] }),
   txn('txn with an empty operation', [{}]),
-  txn('txn that reads the future and writes', [put('not-written'), get('a', { revision: FUTURE })]),
-  txn('txn that reads what was compacted and writes', [put('not-written'), get('a', { revision: 2 })]),
-  txn('txn that reads the future', [get('a', { revision: FUTURE })]),
-  txn('txn that reads what was compacted, nested', [
+  txn('txn that reads a future revision and writes', [put('not-written'), get('a', { revision: FUTURE })]),
+  txn('txn that reads a compacted revision and writes', [put('not-written'), get('a', { revision: 2 })]),
+  txn('txn that reads a future revision', [get('a', { revision: FUTURE })]),
+  txn('nested txn that reads a compacted revision', [
     { requestTxn: { success: [get('a', { revision: 2 })] } },
   ]),
   txn('txn with an unknown lease', [put('d', { lease: 4711 })]),
-  txn('txn that keeps the value of nothing', [{ requestPut: { key: b('absent'), ignoreValue: true } }]),
-  { name: 'lease for too long', service: 'Lease', rpc: 'LeaseGrant', request: { TTL: 9_000_000_001 } },
+  txn('txn with ignoreValue for a missing key', [{ requestPut: { key: b('absent'), ignoreValue: true } }]),
+  { name: 'lease with too long a TTL', service: 'Lease', rpc: 'LeaseGrant', request: { TTL: 9_000_000_001 } },
   { name: 'lease that exists', service: 'Lease', rpc: 'LeaseGrant', request: { ID: 77, TTL: 60 } },
-  { name: 'revocation of no lease', service: 'Lease', rpc: 'LeaseRevoke', request: { ID: 4711 } },
+  { name: 'revocation of an unknown lease', service: 'Lease', rpc: 'LeaseRevoke', request: { ID: 4711 } },
   { name: 'revocation of lease 0', service: 'Lease', rpc: 'LeaseRevoke', request: {} },
-  { name: 'removal of nobody', service: 'Cluster', rpc: 'MemberRemove', request: { ID: 42 } },
+  { name: 'removal of an unknown member', service: 'Cluster', rpc: 'MemberRemove', request: { ID: 42 } },
   {
-    name: 'update of nobody',
+    name: 'update of an unknown member',
     service: 'Cluster',
     rpc: 'MemberUpdate',
     request: { ID: 42, peerURLs: ['http://127.0.0.1:1'] },
   },
-  { name: 'promotion of nobody', service: 'Cluster', rpc: 'MemberPromote', request: { ID: 42 } },
+  { name: 'promotion of an unknown member', service: 'Cluster', rpc: 'MemberPromote', request: { ID: 42 } },
   { name: 'member without a URL', service: 'Cluster', rpc: 'MemberAdd', request: {} },
   {
-    name: 'member with a URL that is none',
+    name: 'member with an invalid URL',
     service: 'Cluster',
     rpc: 'MemberAdd',
     request: { peerURLs: ['nonsense'] },
   },
   {
-    name: 'member with a URL of another scheme',
+    name: 'member with an unsupported URL scheme',
     service: 'Cluster',
     rpc: 'MemberAdd',
     request: { peerURLs: ['ftp://a:1'] },
   },
-  { name: 'leadership for nobody', service: 'Maintenance', rpc: 'MoveLeader', request: { targetID: 42 } },
-  { name: 'hash of the future', service: 'Maintenance', rpc: 'HashKV', request: { revision: FUTURE } },
-  { name: 'hash of what was compacted', service: 'Maintenance', rpc: 'HashKV', request: { revision: 2 } },
+  {
+    name: 'leadership transfer to an unknown member',
+    service: 'Maintenance',
+    rpc: 'MoveLeader',
+    request: { targetID: 42 },
+  },
+  { name: 'hash at a future revision', service: 'Maintenance', rpc: 'HashKV', request: { revision: FUTURE } },
+  { name: 'hash at a compacted revision', service: 'Maintenance', rpc: 'HashKV', request: { revision: 2 } },
   { name: 'auth without root', service: 'Auth', rpc: 'AuthEnable', request: {} },
   { name: 'user without a name', service: 'Auth', rpc: 'UserAdd', request: { password: 'x' } },
   { name: 'unknown user', service: 'Auth', rpc: 'UserGet', request: { name: 'nobody' } },
-  { name: 'deletion of no user', service: 'Auth', rpc: 'UserDelete', request: { name: 'nobody' } },
+  { name: 'deletion of an unknown user', service: 'Auth', rpc: 'UserDelete', request: { name: 'nobody' } },
   {
-    name: 'password of no user',
+    name: 'password change for an unknown user',
     service: 'Auth',
     rpc: 'UserChangePassword',
     request: { name: 'nobody', password: 'x' },
   },
-  { name: 'role for no user', service: 'Auth', rpc: 'UserGrantRole', request: { user: 'nobody', role: 'r' } },
   {
-    name: 'role from no user',
+    name: 'granting a role to an unknown user',
+    service: 'Auth',
+    rpc: 'UserGrantRole',
+    request: { user: 'nobody', role: 'r' },
+  },
+  {
+    name: 'revoking a role from an unknown user',
     service: 'Auth',
     rpc: 'UserRevokeRole',
     request: { name: 'nobody', role: 'r' },
   },
   { name: 'role without a name', service: 'Auth', rpc: 'RoleAdd', request: {} },
   { name: 'unknown role', service: 'Auth', rpc: 'RoleGet', request: { role: 'nothing' } },
-  { name: 'deletion of no role', service: 'Auth', rpc: 'RoleDelete', request: { role: 'nothing' } },
+  { name: 'deletion of an unknown role', service: 'Auth', rpc: 'RoleDelete', request: { role: 'nothing' } },
   {
-    name: 'permission for no role',
+    name: 'granting a permission to an unknown role',
     service: 'Auth',
     rpc: 'RoleGrantPermission',
     request: { name: 'nothing', perm: { key } },
   },
   {
-    name: 'no permission at all',
+    name: 'granting an empty permission',
     service: 'Auth',
     rpc: 'RoleGrantPermission',
     request: { name: 'nothing' },
@@ -162,7 +172,7 @@ const CASES: readonly Case[] = [
     },
   },
   {
-    name: 'permission from no role',
+    name: 'revoking a permission from an unknown role',
     service: 'Auth',
     rpc: 'RoleRevokePermission',
     request: { role: 'nothing', key },
@@ -177,7 +187,7 @@ const CASES: readonly Case[] = [
 
 const { skip } = BothStores;
 
-describe('refusals have the code and the words of a real etcd', { skip }, () => {
+describe("errors have the same codes and messages as etcd's", { skip }, () => {
   let both: BothStores;
   before(async () => {
     both = await BothStores.start();
@@ -193,13 +203,13 @@ describe('refusals have the code and the words of a real etcd', { skip }, () => 
     test(name, async () => {
       const [theirs, mine] = await both.rawOutcomes((raw) => raw.call(service, rpc, request));
       if (ours === undefined) return assert.deepEqual(mine, theirs);
-      if (isEtcd34) assert.notDeepEqual(mine, theirs, `no difference any more: ${ours.because}`);
+      if (isEtcd34) assert.notDeepEqual(mine, theirs, `the expected difference is gone: ${ours.because}`);
       if (ours.answer === 'ok') assert.ok(!isRefusal(mine), ours.because);
       else assert.deepEqual(mine, ours.answer, ours.because);
     });
   }
 
-  test('range by a target that is none (3.4 dies of it) is refused as 3.5 refuses it', async () => {
+  test('a range with an invalid sort target is rejected as in etcd 3.5 (3.4 crashes)', async () => {
     const [, ours] = both.clients;
     await assert.rejects(ours.range({ key, rangeEnd: b('z'), sortTarget: 9, sortOrder: 1 }), {
       code: INVALID_ARGUMENT,
@@ -207,7 +217,7 @@ describe('refusals have the code and the words of a real etcd', { skip }, () => 
     });
   });
 
-  test('nothing of all that was written', async () => {
+  test('none of the rejected requests wrote anything', async () => {
     const [theirs, mine] = await both.outcomes((client) => client.range({ key: b('\0'), rangeEnd: b('\0') }));
     assert.deepEqual(mine, theirs);
   });

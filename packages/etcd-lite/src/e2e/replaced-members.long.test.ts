@@ -10,7 +10,7 @@ import { isInstalled } from '../testing/targets.ts';
 const run = promisify(execFile);
 const NAMES = ['m1', 'm2', 'm3'];
 
-describe('members that are replaced, or left alone, or not let in', {
+describe('replacing members, forcing a new cluster, and failed joins', {
   skip: !isInstalled('etcdctl') && 'no etcdctl here',
 }, () => {
   let cluster: GrowingCluster;
@@ -21,7 +21,7 @@ describe('members that are replaced, or left alone, or not let in', {
     await cluster.stop();
   });
 
-  test('a dead member is replaced by one command under writes, and no acknowledged write is lost', async () => {
+  test('one command replaces a dead member during writes, and no acknowledged write is lost', async () => {
     cluster = await GrowingCluster.of(NAMES, 'm4');
     ledger = new Ledger(cluster, 'm1', 'm2');
     await cluster.end('m3');
@@ -49,7 +49,7 @@ describe('members that are replaced, or left alone, or not let in', {
     await cluster.says(['m3'], /the member has been permanently removed from the cluster/);
   });
 
-  test('a member that lives is not replaced', async () => {
+  test('a running member is not replaced', async () => {
     cluster = await GrowingCluster.of(NAMES, 'm4');
     const flags = [`--endpoints=${cluster.endpoints('m1')}`, '--name=m3', '--new-name=m4'];
     await assert.rejects(
@@ -58,7 +58,7 @@ describe('members that are replaced, or left alone, or not let in', {
     );
   });
 
-  test('with --auto-promote a learner that etcdctl added votes as soon as it keeps up', async () => {
+  test('with --auto-promote, a learner added with etcdctl becomes a voter once it has caught up', async () => {
     cluster = await GrowingCluster.create([process.execPath, MAIN], '--auto-promote');
     await cluster.plan('m1', 'm2');
     cluster.start('m1');
@@ -69,7 +69,7 @@ describe('members that are replaced, or left alone, or not let in', {
     await cluster.isWhole('m1', 'm2');
   });
 
-  test('--force-new-cluster makes a cluster of the one that is left, with all it has', async () => {
+  test('--force-new-cluster turns the surviving member into a cluster with all its data', async () => {
     cluster = await GrowingCluster.of(NAMES, 'm4');
     ledger = new Ledger(cluster, 'm1');
     await ledger.goesOn();
@@ -88,7 +88,7 @@ describe('members that are replaced, or left alone, or not let in', {
     await ledger.requireAll('m1');
   });
 
-  test('one that joins with the wrong members, or finds nobody, says so and ends', async () => {
+  test('a joining member logs an error and exits if its member list is wrong or no peer responds', async () => {
     cluster = await GrowingCluster.of(NAMES, 'm4');
     const stranger = cluster.start('m4', ['m1', 'm2'], '--initial-cluster-state=existing');
     assert.equal(await cluster.ended(stranger), 1);

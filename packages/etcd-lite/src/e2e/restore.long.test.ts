@@ -27,7 +27,7 @@ describe('tools for snapshots', { skip }, () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  test('etcdctl and our tool say the same of a file; both refuse one that was changed', async () => {
+  test('etcdctl and etcd-lite report the same snapshot status, and both reject a modified file', async () => {
     const source = await ProcessCluster.start(1);
     const file = join(folder, 'status.db');
     try {
@@ -73,10 +73,10 @@ describe('tools for snapshots', { skip }, () => {
     const { code, stderr } = await runProgram(PROGRAMS['etcd-lite'].restore, args);
     assert.deepEqual([code, /snapshot missing hash but --skip-hash-check=false/.test(stderr)], [1, true]);
     const skipping = await runProgram(PROGRAMS['etcd-lite'].restore, [...args, '--skip-hash-check']);
-    assert.match(skipping.stderr, /cut\.db|changed\.db, page \d+ at offset \d+: the file is cut off/);
+    assert.match(skipping.stderr, /cut\.db|changed\.db, page \d+ at offset \d+: the file is truncated/);
   });
 
-  test("a real etcd's data directory is told from ours, and converts by the words of the refusal", async () => {
+  test('an etcd data directory is detected, and the command in the error message converts it', async () => {
     const etcd = await ProcessCluster.startWith(1, { program: PROGRAMS.etcd.serve });
     const name = must(etcd.members[0]).name;
     const client = etcd.client();
@@ -93,7 +93,7 @@ describe('tools for snapshots', { skip }, () => {
       assert.equal(refused.code, 1);
       assert.match(
         refused.stderr,
-        /holds the data of an etcd .*kubelab etcd-lite restore .*--skip-hash-check/,
+        /contains data in etcd's format .*kubelab etcd-lite restore .*--skip-hash-check/,
       );
       const converted = await startRestored('etcd-lite', join(dataDir, 'member', 'snap', 'db'), {
         flags: ['--skip-hash-check'],
@@ -111,7 +111,7 @@ describe('tools for snapshots', { skip }, () => {
     }
   });
 
-  test('a member that was not restored with the others is refused, not mixed with them', async () => {
+  test('a member that was not restored with the others cannot join them', async () => {
     const file = join(folder, 'mixed.db');
     const source = await ProcessCluster.start(1);
     try {
@@ -139,7 +139,7 @@ describe('tools for snapshots', { skip }, () => {
     }
   });
 
-  test('a raised revision makes watchers of older ones list again', async () => {
+  test('bumping the revision forces watchers of older revisions to relist', async () => {
     const file = join(folder, 'bump.db');
     const source = await ProcessCluster.start(1);
     const client = source.client();

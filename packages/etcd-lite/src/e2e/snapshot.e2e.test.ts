@@ -45,7 +45,7 @@ describe('snapshots', { skip }, () => {
   for (const [at, [from, to, size]] of directions.entries()) {
     const declare = at < 2 ? test : longTest;
     declare(
-      `of ${from} start ${size} × ${to} with the same keys, revisions, versions and leases`,
+      `a snapshot from ${from} restores to ${size} × ${to} with the same keys, revisions, versions and leases`,
       async () => {
         const file = join(folder, `${at}.db`);
         const source = await ProcessCluster.startWith(1, { program: PROGRAMS[from].serve });
@@ -86,7 +86,7 @@ describe('snapshots', { skip }, () => {
     ['etcd', 'etcd-lite'],
     ['etcd-lite', 'etcd'],
   ] as const) {
-    test(`of ${from} bring users, passwords, roles and permissions to ${to}`, async () => {
+    test(`a snapshot from ${from} restores users, passwords, roles and permissions to ${to}`, async () => {
       const file = join(folder, `auth-${from}.db`);
       const source = await ProcessCluster.startWith(1, { program: PROGRAMS[from].serve });
       try {

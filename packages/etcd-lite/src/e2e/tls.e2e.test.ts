@@ -98,14 +98,14 @@ suite('certificates', { concurrency: false }, () => {
   });
   after(() => member.stop());
 
-  test('new ones are shown from the next handshake on, without a restart', async () => {
+  test('new certificates are used from the next handshake on, without a restart', async () => {
     const options = { ca: member.authority.cert, ...client };
     assert.match((await ask(url, options)).certificate.subject, /CN=first/);
     await member.install(await member.issue('second'));
     assert.match((await ask(url, options)).certificate.subject, /CN=second/);
   });
 
-  test('a key that does not fit changes nothing, until the right one comes', async () => {
+  test('a mismatched key is ignored until the matching one is written', async () => {
     const options = { ca: member.authority.cert, ...client };
     const third = await member.issue('third');
     const shown = (await ask(url, options)).certificate.subject;
@@ -116,7 +116,7 @@ suite('certificates', { concurrency: false }, () => {
     assert.match((await ask(url, options)).certificate.subject, /CN=third/);
   });
 
-  test('a new CA lets its clients in, and those of the old one no more', async () => {
+  test('a new CA admits its own clients and rejects those of the old CA', async () => {
     const options = { ca: member.authority.cert };
     const other = await createAuthority('other', Date.now());
     const stranger = await issueCertificate(
@@ -131,15 +131,15 @@ suite('certificates', { concurrency: false }, () => {
     await writeFile(member.path('ca.crt'), member.authority.cert);
   });
 
-  test('a certificate for another name than those allowed is turned away', async () => {
+  test('a certificate for a name that is not allowed is rejected', async () => {
     const elsewhere = await member.issue('client', ['elsewhere.example']);
     await assert.rejects(ask(url, { ca: member.authority.cert, ...elsewhere }));
     await assert.rejects(ask(url, { ca: member.authority.cert }), 'none at all');
   });
 });
 
-suite('certificates of other kinds', { concurrency: false }, () => {
-  test('--auto-tls makes one and keeps it', async () => {
+suite('self-signed and revoked certificates', { concurrency: false }, () => {
+  test('--auto-tls generates a certificate and reuses it', async () => {
     const cluster = await ProcessCluster.start(1, ['--auto-tls', '--peer-auto-tls'], 'https');
     try {
       const url = `${cluster.endpoints[0]}/health`;
@@ -155,7 +155,7 @@ suite('certificates of other kinds', { concurrency: false }, () => {
     }
   });
 
-  test('members that have made their own find each other', async () => {
+  test('members with self-signed certificates connect to each other', async () => {
     const cluster = await ProcessCluster.start(3, ['--auto-tls', '--peer-auto-tls'], 'https');
     try {
       const healthy = async (): Promise<true | undefined> => {
@@ -168,7 +168,7 @@ suite('certificates of other kinds', { concurrency: false }, () => {
     }
   });
 
-  test('revoked ones are turned away', { skip: !isInstalled('openssl') && 'no openssl' }, async () => {
+  test('revoked certificates are rejected', { skip: !isInstalled('openssl') && 'no openssl' }, async () => {
     const member = await SecureMember.make();
     try {
       await member.install(await member.issue('server'));

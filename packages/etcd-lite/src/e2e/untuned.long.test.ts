@@ -27,7 +27,7 @@ suite('a cluster with all tuning switched off', () => {
     return kvs[0] && textOf(kvs[0].value);
   };
 
-  test('writes, reads, transactions, deletions and compactions give their answers', async () => {
+  test('writes, reads, transactions, deletions and compactions work', async () => {
     await Promise.all(Array.from({ length: 200 }, (_, i) => put(`k${i}`, String(i))));
     assert.equal(await value('k199'), '199');
     const { succeeded } = await client.txn({
@@ -41,14 +41,14 @@ suite('a cluster with all tuning switched off', () => {
     await assert.rejects(client.range({ key: bytesOf('k0'), revision: 2 }), /has been compacted/);
   });
 
-  test('a lease takes its keys with it', async () => {
+  test("a lease's keys are deleted with it", async () => {
     const { ID } = await client.leaseGrant({ TTL: 60 });
     await put('leased', 'x', Number(ID));
     await client.leaseRevoke({ ID });
     assert.equal(await value('leased'), undefined);
   });
 
-  test('the death of the leader is survived', async () => {
+  test("the cluster survives the leader's death", async () => {
     await cluster.end(await cluster.leader(), 'SIGKILL');
     await eventually('another one leads', () => put('after', 'y').then(() => true), 20_000);
     assert.deepEqual([await value('after'), await value('k0')], ['y', 'new']);

@@ -58,7 +58,7 @@ class Stream {
   }
 }
 
-describe('watches are told what a real etcd tells', { skip }, () => {
+describe('watches receive the same responses as from etcd', { skip }, () => {
   let both: BothStores;
   const streams: Stream[] = [];
   before(async () => {
@@ -91,8 +91,8 @@ describe('watches are told what a real etcd tells', { skip }, () => {
   }
 
   /**
-   * Waits until both streams have delivered everything up to the revision. Only etcd-lite says so by progress notices: etcd 3.4 sends them too
-   * early (its issue 15220), and 3.5 sends none as long as one watch of the stream was ended by a compaction.
+   * Waits until both streams have delivered everything up to the revision. Only etcd-lite's progress notifications are reliable for this:
+   * etcd 3.4 sends them too early (etcd issue 15220), and 3.5 sends none once a compaction has cancelled a watch on the stream.
    */
   async function allTold(revision: number, ids: readonly number[]): Promise<void> {
     await eventually('progress', () => {
@@ -103,8 +103,10 @@ describe('watches are told what a real etcd tells', { skip }, () => {
     const isBehind = (id: number): boolean =>
       theirs().eventsOf(id).length < ours().eventsOf(id).length ||
       theirs().announcementsOf(id).length < ours().announcementsOf(id).length;
-    // If something is missing for good, the comparison reports it.
-    await eventually('as much on both', () => !ids.some(isBehind), 3000).catch(() => undefined);
+    // If an event never arrives, the comparison reports it.
+    await eventually('both have delivered the same number of events', () => !ids.some(isBehind), 3000).catch(
+      () => undefined,
+    );
   }
 
   test(`${WRITES} random writes under watches of every kind (SEED=${SEED})`, async () => {
@@ -113,7 +115,7 @@ describe('watches are told what a real etcd tells', { skip }, () => {
     let compacted = 0;
     const ids: number[] = [];
     let latestStart = 0;
-    /** No progress is told while a watch of the stream is ahead of the store. */
+    /** No progress notification is sent while a watch on the stream is ahead of the store. */
     const settle = async (asked: readonly number[]): Promise<void> => {
       while (revision < latestStart)
         revision = await writeBoth((client) => client.put({ key: b('a'), value: b('filler') }));
@@ -153,7 +155,7 @@ describe('watches are told what a real etcd tells', { skip }, () => {
     assert.ok(eventCount > WRITES, `${eventCount} events`);
   });
 
-  test('a large response comes in fragments, the last of which says so', async () => {
+  test('a large response is split into fragments, and the last one is marked', async () => {
     const { header } = await both.clients[0].range({ key: b('x') });
     const from = header.revision + 1;
     let revision = 0;
@@ -178,7 +180,7 @@ describe('watches are told what a real etcd tells', { skip }, () => {
     }
   });
 
-  test('what cannot be watched is refused in the same way', async () => {
+  test('invalid watches are rejected in the same way', async () => {
     const cases: readonly (readonly [string, Init<WatchCreateRequest>])[] = [
       ['an empty range', { key: b('b'), rangeEnd: b('a') }],
       ['a range that ends where it starts', { key: b('b'), rangeEnd: b('b') }],
@@ -196,7 +198,7 @@ describe('watches are told what a real etcd tells', { skip }, () => {
     }
   });
 
-  test('a negative revision is refused at once, as later releases do; 3.4 takes it for a compacted one', async () => {
+  test('a negative revision is rejected immediately, as in later etcd releases (3.4 treats it as compacted)', async () => {
     await sendBoth({ createRequest: { key: b('b'), startRevision: -3 } });
     await eventually('a refusal', () => {
       const last = ours().announcements.at(-1);

@@ -59,7 +59,7 @@ for (const target of targets) {
     const told = (events: readonly Event[]) =>
       events.map(({ type, kv }) => `${type === 0 ? 'put' : 'del'} ${textOf(kv.key)}=${textOf(kv.value)}`);
 
-    test('WATCH-1 history from a start revision comes first, then what happens, in order, without gap', async () => {
+    test('WATCH-1 history from the start revision is followed by live events, in order and without gaps', async () => {
       const { header } = await put('h/1', 'a');
       await put('h/2', 'b');
       await client.deleteRange({ key: b('h/1') });
@@ -78,7 +78,7 @@ for (const target of targets) {
       assert.equal(seen.batches.length, 1);
     });
 
-    test('WATCH-3 a watch that starts in the future gets nothing from before', async () => {
+    test('WATCH-3 a watch that starts at a future revision gets no earlier events', async () => {
       const { header } = await put('f', '0');
       const seen = await watch({ key: b('f'), startRevision: header.revision + 3 });
       for (const value of ['1', '2', '3', '4']) await put('f', value);
@@ -86,7 +86,7 @@ for (const target of targets) {
       assert.deepEqual(told(seen.events), ['put f=3', 'put f=4']);
     });
 
-    test('filters leave out what is not wanted, and the previous pair comes on request', async () => {
+    test('filters drop unwanted events, and prevKv returns the previous key-value pair', async () => {
       const deletions = await watch({ ...prefix('fi/'), filters: [WatchFilter.NOPUT], prevKv: true });
       const puts = await watch({ ...prefix('fi/'), filters: [WatchFilter.NODELETE], prevKv: true });
       await put('fi/a', '1');
@@ -110,7 +110,7 @@ for (const target of targets) {
 
     // etcd's issue 19179, fixed after 3.4.
     const later = { skip: target.name === 'etcd' && 'etcd 3.4 misses it' };
-    test('a deletion at the very revision of the compaction is still seen', later, async () => {
+    test('a deletion at exactly the compacted revision is still delivered', later, async () => {
       await put('edge', '1');
       const { header } = await client.deleteRange({ key: b('edge') });
       await put('other', '1');
@@ -120,7 +120,7 @@ for (const target of targets) {
       assert.deepEqual(told(seen.events), ['del edge=']);
     });
 
-    test('WATCH-4 a requested progress notice tells a revision up to which everything has come', async () => {
+    test('WATCH-4 a requested progress notification has a revision up to which all events were delivered', async () => {
       const seen = await watch(prefix('pr/'));
       const { header } = await put('elsewhere', '1');
       await eventually('progress', () => {
@@ -130,7 +130,7 @@ for (const target of targets) {
       assert.deepEqual(seen.events, []);
     });
 
-    test('an open end watches from the key on, and an empty key everything', async () => {
+    test('an open-ended range watches from the key on, and an empty key watches everything', async () => {
       const fromKey = await watch({ key: b('zz'), rangeEnd: Uint8Array.of(0) });
       const all = await watch({ key: b(''), rangeEnd: Uint8Array.of(0) });
       await put('zy', '1');
@@ -139,12 +139,12 @@ for (const target of targets) {
       assert.deepEqual(told(fromKey.events), ['put zzz=1']);
     });
 
-    test('an empty range is refused', async () => {
+    test('an empty range is rejected', async () => {
       const seen = await watch({ key: b('b'), rangeEnd: b('a') });
       await eventually('refused', () => seen.end !== null);
     });
 
-    test('a lease that runs out deletes its keys in one revision, sorted', async () => {
+    test('an expired lease deletes its keys in one revision, in sorted order', async () => {
       const { ID, TTL } = await client.leaseGrant({ TTL: 1 });
       assert.equal(TTL, 2);
       const seen = await watch(prefix('ex/'));
@@ -156,7 +156,7 @@ for (const target of targets) {
       assert.equal(gone.TTL, -1);
     });
 
-    test('a lease that is kept alive stays', async () => {
+    test('a lease that is kept alive does not expire', async () => {
       const { ID } = await client.leaseGrant({ TTL: 2 });
       await client.put({ key: b('alive'), value: b('x'), lease: ID });
       const untilMs = performance.now() + 4000;
@@ -173,7 +173,7 @@ for (const target of targets) {
       await client.leaseRevoke({ ID });
     });
 
-    test('LEASE-1 a key hangs on the lease of its last put only', async () => {
+    test('LEASE-1 a key is attached only to the lease of its last put', async () => {
       const one = await client.leaseGrant({ TTL: 60 });
       const two = await client.leaseGrant({ TTL: 60 });
       await client.put({ key: b('moved'), value: b('1'), lease: one.ID });
@@ -187,7 +187,7 @@ for (const target of targets) {
       assert.equal((await client.range({ key: b('moved') })).count, 1);
     });
 
-    test('a lease id may be chosen, once', async () => {
+    test('a client may choose a lease id that is not in use', async () => {
       const ID = 7587870287483904006n;
       await client.leaseGrant({ ID, TTL: 60 });
       await assert.rejects(client.leaseGrant({ ID, TTL: 60 }), {

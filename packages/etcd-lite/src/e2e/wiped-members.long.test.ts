@@ -17,7 +17,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     await cluster.stop();
   });
 
-  test('CONF-4 one that lost its data comes back under a new id as a learner, and votes again by itself', async () => {
+  test('CONF-4 a wiped member rejoins as a learner with a new id, and is promoted automatically', async () => {
     cluster = await GrowingCluster.of(NAMES);
     ledger = new Ledger(cluster, 'm1', 'm2');
     const before = await cluster.idOf('m3', 'm1');
@@ -39,7 +39,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     assert.equal(await cluster.idOf('m3', 'm1'), now);
   });
 
-  test('CONF-4 a leader that lost its data finds another one leading, and comes back as the last of all', async () => {
+  test('CONF-4 a wiped leader rejoins after another member has been elected', async () => {
     cluster = await GrowingCluster.of(NAMES);
     const leader = await cluster.leader(...NAMES);
     const others = NAMES.filter((name) => name !== leader);
@@ -52,7 +52,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     for (const name of NAMES) await ledger.requireAll(name);
   });
 
-  test('CONF-4 CONF-7 one that lost its data helps no other to power while the rest is away', async () => {
+  test('CONF-4 CONF-7 a wiped member does not help elect a stale member while the third is down', async () => {
     cluster = await GrowingCluster.of(NAMES);
     ledger = new Ledger(cluster, 'm1', 'm2');
     await cluster.end('m3');
@@ -72,7 +72,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     for (const name of NAMES) await ledger.requireAll(name);
   });
 
-  test('a member that starts for the first time after the others is the one of the flags', async () => {
+  test('a member that first starts after the others keeps the id from its flags', async () => {
     cluster = await GrowingCluster.create([process.execPath, MAIN]);
     await cluster.plan(...NAMES);
     cluster.start('m1', NAMES);
@@ -85,7 +85,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     assert.equal((await cluster.etcdctl('m1', 'member', 'list')).match(/started.*false/g)?.length, 3);
   });
 
-  test('CONF-8 one that began alone, lost its data and begins alone again, is not heard by those that joined it', async () => {
+  test('CONF-8 a sole founder that is wiped and bootstraps again is ignored by the members that had joined it', async () => {
     cluster = await GrowingCluster.create([process.execPath, MAIN], '--strict-reconfig-check=false');
     await cluster.plan(...NAMES);
     cluster.start('m1');
@@ -102,7 +102,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     await cluster.wipe('m1');
     const child = cluster.start('m1');
     assert.equal(await cluster.ended(child), 1);
-    await cluster.says(['m1'], /know this one from an earlier life/);
+    await cluster.says(['m1'], /know an earlier incarnation of this member/);
     await cluster.serves('m2');
 
     await rm(cluster.dataDir('m1'), { recursive: true });

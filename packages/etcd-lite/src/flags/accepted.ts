@@ -1,19 +1,19 @@
 import type { FlagSpec, FlagSpecs, FlagType } from '@kubelab/component-base';
 
 /**
- * The reasons why some of etcd's flags have no effect here. They are accepted, so that scripts go on working, and the
- * reason is logged at the start.
+ * The reasons why some of etcd's flags have no effect here. They are accepted, so that scripts keep working, and the reason is logged at
+ * the start.
  */
 const REASONS = {
   bbolt: 'the running store uses no bbolt file',
-  fsync: 'what is acknowledged is always on disk first',
+  fsync: 'acknowledged writes are always synced to disk',
   gateway: 'the gateway needs no certificate: it calls the services directly',
   gates: 'there are no feature gates',
   downgrade: 'members of different versions are not supported',
   files: 'files are removed as soon as nothing needs them',
   v2: 'there is no v2 API, and no proxy for it',
   always: 'this is always on',
-  election: 'a member without a leader finds one within some tens of milliseconds',
+  election: 'a member without a leader finds one within tens of milliseconds',
   discovery: 'it needs discovery, which is not supported',
   rafthttp: 'members talk over gRPC, which has its own time limits',
   go: 'it only applies to the Go runtime',
@@ -107,7 +107,7 @@ const NO_DISCOVERY = {
   why: 'there is no discovery; list all members in --initial-cluster',
 } as const;
 
-/** Settings that cannot be provided. They are refused unless they have the value given here. */
+/** Unsupported settings. They are rejected unless they have the value given here. */
 export const REFUSED: Readonly<
   Record<string, { readonly type: FlagType; readonly harmless: string; readonly why: string }>
 > = {

@@ -12,8 +12,8 @@ function check(advertised: string, cluster: string): Promise<void> {
   return checkBootstrap(flags, parseInitialCluster(cluster.split(','), 'm1', 'lab'), resolve);
 }
 
-suite('a cluster that is founded by flags', () => {
-  test('knows a member by the URLs that it advertises, or by other names of them', async () => {
+suite('bootstrapping a cluster from flags', () => {
+  test('identifies a member by its advertised URLs, or by host names that resolve to them', async () => {
     await check('http://10.0.0.1:1', 'm1=http://10.0.0.1:1,m2=http://10.0.0.2:1');
     await check('http://10.0.0.1:2,http://10.0.0.1:1', 'm1=http://10.0.0.1:1,m1=http://10.0.0.1:2');
     await check('http://m1.example:1', 'm1=http://10.0.0.1:1');
@@ -37,6 +37,6 @@ suite('a cluster that is founded by flags', () => {
     ],
   ];
   for (const [advertised, cluster, message] of wrong)
-    test(`refuses ${cluster} with ${advertised}`, () =>
+    test(`rejects ${cluster} with ${advertised}`, () =>
       assert.rejects(check(advertised, cluster), new ConfigError(message)));
 });

@@ -10,8 +10,8 @@ const ELECTION_MS_MAX = 50_000;
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal'];
 
 /**
- * The checks of etcd's `Config.Validate`, in its order and with its texts: values that are valid by themselves but do not fit together.
- * @throws ConfigError
+ * The checks of etcd's `Config.Validate`, in its order and with its texts: values that are individually valid but inconsistent. @throws
+ * ConfigError
  */
 export function checkFlags(flags: EtcdFlags): void {
   try {
@@ -57,7 +57,7 @@ function checkLog(flags: EtcdFlags): void {
     throw new Error(`unrecognized level: "${flags['log-level']}"`);
   const outputs = flags['log-outputs'];
   if (outputs.includes('systemd/journal'))
-    throw new Error('--log-outputs: systemd/journal is not offered; the journal takes stderr by itself');
+    throw new Error('--log-outputs: systemd/journal is not supported; systemd sends stderr to the journal');
   if (outputs.length > 1 && outputs.includes('default'))
     throw new Error('multi logoutput for "default" is not supported yet');
 }
@@ -105,7 +105,8 @@ export function autoCompactionOf(
   const isNumber = /^\d+$/.test(text);
   if (isNumber && Number(text) === 0) return undefined;
   if (mode === 'revision') {
-    if (!isNumber) throw new Error(`error parsing CompactionRetention: "${text}" is no number of revisions`);
+    if (!isNumber)
+      throw new Error(`error parsing CompactionRetention: "${text}" is not a number of revisions`);
     return { mode, retention: Number(text) };
   }
   const retentionMs = isNumber ? Number(text) * 3_600_000 : parseDuration(text);

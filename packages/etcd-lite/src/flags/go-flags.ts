@@ -27,9 +27,8 @@ const CHOICES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Parses the command line as Go's `flag` does: `-name value` or `--name=value`, booleans only with `=`, and the last one counts if a flag
- * is repeated. Error texts are Go's.
- * @throws UsageError
+ * Parses the command line as Go's `flag` does: `-name value` or `--name=value`, booleans only with `=`, and the last value wins if a flag
+ * is repeated. Error texts are Go's. @throws UsageError
  */
 export function readCommandLine(specs: FlagSpecs, argv: readonly string[]): Given {
   const given: Given = new Map();

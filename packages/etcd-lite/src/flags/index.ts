@@ -27,7 +27,7 @@ export async function readEtcdArguments(
   return settings.kind === 'version' ? versionText() : settingsHelp(`${SUMMARY}${toolsHelp(TOOLS)}`);
 }
 
-/** Makes the logger for `--log-level` and `--log-outputs`. */
+/** Creates the logger for `--log-level` and `--log-outputs`. */
 export function loggerOf(flags: EtcdFlags): Logger {
   const outputs = flags['log-outputs'].map((output) => DESCRIPTORS[output] ?? output);
   return createLogger('etcd-lite', LEVELS.find((level) => level === flags['log-level']) ?? 'error', outputs);

@@ -22,8 +22,8 @@ function noFile(path: string): never {
   throw new Error(`no file ${path}`);
 }
 
-suite('flags as etcd has them', () => {
-  test('one dash or two, with = or without, the last one counts', async () => {
+suite('etcd-compatible flags', () => {
+  test('accepts one or two dashes, with or without =, and the last value wins', async () => {
     const argv = ['-name', 'm0', '--name=m1', '-heartbeat-interval=50', '--client-cert-auth', '-pre-vote=F'];
     const { flags } = await read({ argv });
     assert.equal(flags.name, 'm1');
@@ -32,20 +32,20 @@ suite('flags as etcd has them', () => {
     assert.equal(flags['pre-vote'], false);
   });
 
-  test('URLs are sorted, each once; an empty list leaves the default', async () => {
+  test('URLs are sorted and deduplicated, and an empty list keeps the default', async () => {
     const argv = [...NAMED, '--listen-peer-urls=http://10.0.0.2:1, http://10.0.0.1:1,http://10.0.0.2:1'];
     const { flags } = await read({ argv: [...argv, '--listen-client-urls='] });
     assert.deepEqual(flags['listen-peer-urls'], ['http://10.0.0.1:1', 'http://10.0.0.2:1']);
     assert.deepEqual(flags['listen-client-urls'], ['http://localhost:2379']);
   });
 
-  test('without --initial-cluster a member is alone, at the URLs that it advertises', async () => {
+  test('without --initial-cluster, the cluster is this member at its advertised URLs', async () => {
     const { flags } = await read({ argv: [...NAMED, '--initial-advertise-peer-urls=http://10.0.0.1:1'] });
     assert.deepEqual(flags['initial-cluster'], ['m1=http://10.0.0.1:1']);
     assert.deepEqual((await read({ argv: [] })).flags['initial-cluster'], ['default=http://localhost:2380']);
   });
 
-  test('names of 3.6 mean those of 3.5', async () => {
+  test('flag names from etcd 3.6 are aliases for those of 3.5', async () => {
     const { flags } = await read({ argv: [...NAMED, '--watch-progress-notify-interval=3s'] });
     assert.equal(flags['experimental-watch-progress-notify-interval'], 3000);
   });
@@ -54,31 +54,31 @@ suite('flags as etcd has them', () => {
     ['an unknown flag', ['--zzz=x'], 'flag provided but not defined: -zzz'],
     ['a flag without its value', ['--name'], 'flag needs an argument: -name'],
     [
-      'what is no number',
+      'an invalid number',
       ['--heartbeat-interval=x'],
       'invalid value "x" for flag -heartbeat-interval: parse error',
     ],
     [
-      'a negative number where none can be',
+      'a negative value for an unsigned flag',
       ['--snapshot-count=-1'],
       'invalid value "-1" for flag -snapshot-count: parse error',
     ],
-    ['what is no boolean', ['--pre-vote=x'], 'invalid boolean value "x" for -pre-vote: parse error'],
+    ['an invalid boolean', ['--pre-vote=x'], 'invalid boolean value "x" for -pre-vote: parse error'],
     [
-      'a state there is not',
+      'an unknown cluster state',
       ['--initial-cluster-state=old'],
       'invalid value "old" for flag -initial-cluster-state: invalid value',
     ],
-    ['a word that is no flag', ['--client-cert-auth', 'true'], "'true' is not a valid flag"],
+    ['a positional argument', ['--client-cert-auth', 'true'], "'true' is not a valid flag"],
     [
-      'a URL of another kind',
+      'an unsupported URL scheme',
       ['--listen-client-urls=tcp://x:1'],
       'invalid value "tcp://x:1" for flag -listen-client-urls: URL scheme must be http, https, unix, or unixs: tcp://x:1',
     ],
     [
       'a unix socket',
       ['--listen-client-urls=unix://a:1'],
-      'invalid value "unix://a:1" for flag -listen-client-urls: unix sockets are not served here: unix://a:1',
+      'invalid value "unix://a:1" for flag -listen-client-urls: unix sockets are not supported: unix://a:1',
     ],
     [
       'a URL without a port',
@@ -92,64 +92,64 @@ suite('flags as etcd has them', () => {
     ],
   ];
   for (const [title, argv, message] of usage)
-    test(`refuses ${title}`, () => assert.rejects(read({ argv }), new UsageError(message)));
+    test(`rejects ${title}`, () => assert.rejects(read({ argv }), new UsageError(message)));
 
   const senseless: readonly (readonly [string, readonly string[], string])[] = [
     [
-      'clients that are not told where',
+      'client listen URLs without advertised URLs',
       ['--listen-client-urls=http://127.0.0.1:1'],
       '--advertise-client-urls is required when --listen-client-urls is set explicitly',
     ],
     [
-      'to listen at a name',
+      'a listen URL with a host name',
       ['--listen-peer-urls=http://example.com:1'],
       'expected IP in URL for binding (http://example.com:1)',
     ],
     [
-      'to advertise no host',
+      'an advertised URL without a host',
       ['--initial-advertise-peer-urls=http://:1'],
       '--initial-advertise-peer-urls "http://:1" must be "host:port" (unexpected empty host (http://:1))',
     ],
     [
-      'elections after fewer than five heartbeats',
+      'an election timeout of less than five heartbeats',
       ['--heartbeat-interval=300'],
       '--election-timeout[1000ms] should be at least as 5 times as --heartbeat-interval[300ms]',
     ],
     [
-      'elections after more than 50 seconds',
+      'an election timeout of more than 50 seconds',
       ['--election-timeout=50001'],
       '--election-timeout[50001ms] is too long, and should be set less than 50000ms',
     ],
     ['no heartbeats', ['--heartbeat-interval=0'], '--heartbeat-interval must be >0 (set to 0ms)'],
-    ['another mode of compaction', ['--auto-compaction-mode=size'], 'unknown auto-compaction-mode "size"'],
+    ['an unknown compaction mode', ['--auto-compaction-mode=size'], 'unknown auto-compaction-mode "size"'],
     [
       'discovery',
       ['--discovery=https://discovery.etcd.io/x'],
       '--discovery=https://discovery.etcd.io/x is not supported: there is no discovery; list all members in --initial-cluster',
     ],
     [
-      'members at no URL',
+      'an invalid URL in --initial-cluster',
       ['--initial-cluster=default=nowhere'],
       'error setting up initial cluster: URL scheme must be http, https, unix, or unixs: nowhere',
     ],
-    ['a level there is not', ['--log-level=loud'], 'unrecognized level: "loud"'],
+    ['an unknown log level', ['--log-level=loud'], 'unrecognized level: "loud"'],
     [
-      'TLS versions the wrong way round',
+      'a minimum TLS version above the maximum',
       ['--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'],
       'min version (TLS1.3) is greater than max version (TLS1.2)',
     ],
   ];
   for (const [title, argv, message] of senseless)
-    test(`refuses ${title}`, () => assert.rejects(read({ argv }), new ConfigError(message)));
+    test(`rejects ${title}`, () => assert.rejects(read({ argv }), new ConfigError(message)));
 
-  test('flags that change nothing here are accepted, and said to', async () => {
+  test('flags without effect are accepted and logged', async () => {
     const { notices } = await read({ argv: [...NAMED, '--max-wals=3', '--proxy=off'] });
     assert.deepEqual(notices, [
       'flag has no effect max-wals files are removed as soon as nothing needs them',
     ]);
   });
 
-  test('a variable stands for its flag, is refused beside it, and is warned of when unknown', async () => {
+  test('an environment variable sets its flag, conflicts with the same flag, and causes a warning if unknown', async () => {
     const { flags, notices } = await read({ env: { ETCD_NAME: 'm2', ETCD_NAM: 'x', ETCD_DATA_DIR: '' } });
     assert.equal(flags.name, 'm2');
     assert.deepEqual(notices, [
@@ -200,7 +200,7 @@ peer-transport-security:
     assert.match(notices.join('\n'), /unknown key in the configuration file \/etc\/etcd.yaml colour/);
   });
 
-  test('a file that is none, or says nonsense, is named', async () => {
+  test('the error for a missing or invalid configuration file includes its path', async () => {
     const file = (text: string) => ({ env: { ETCD_CONFIG_FILE: '/e.yaml' }, readFile: () => text });
     await assert.rejects(read(file('a: [')), /^ConfigError: \/e\.yaml: /);
     // A file that begins and ends with document separators, as people often write it.
@@ -213,7 +213,7 @@ peer-transport-security:
     await assert.rejects(read({ argv: ['--config-file=/x'] }), new ConfigError('--config-file: no file /x'));
   });
 
-  test('retention is a duration, hours, or revisions; zero is none', () => {
+  test('retention is a duration, hours or revisions, and zero disables compaction', () => {
     const of = (mode: string, text: string) =>
       autoCompactionOf({ 'auto-compaction-mode': mode, 'auto-compaction-retention': text });
     assert.deepEqual(of('periodic', '5m'), { mode: 'periodic', retentionMs: 300_000 });

@@ -49,8 +49,8 @@ const ALL: FlagSpecs = { ...ETCD, ...OWN, ...acceptedFlags, ...ALIAS_SPECS, ...R
 
 /**
  * The settings with which etcd would run: from the command line and `ETCD_…`, or else from the configuration file, and derived values such
- * as `--initial-cluster` from the name. Also checks that they fit together.
- * @throws UsageError for invalid flags, ConfigError for settings that do not fit together
+ * as `--initial-cluster` from the name. Also checks that they are consistent. @throws UsageError for invalid flags, ConfigError for
+ * inconsistent settings
  */
 export async function readSettings({ argv, env, readFile }: Sources): Promise<Settings> {
   if (argv.some((word) => /^--?(h|help)$/.test(word))) return { kind: 'help' };

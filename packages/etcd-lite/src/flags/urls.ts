@@ -15,10 +15,7 @@ export function isUrlFlag(name: string): boolean {
   return Object.hasOwn(URL_FLAGS, name);
 }
 
-/**
- * Parses `a,b` as etcd does for URL flags (`types.NewURLs`): trimmed and sorted.
- * @throws Error with etcd's text for an invalid URL
- */
+/** Parses `a,b` as etcd does for URL flags (`types.NewURLs`): trimmed and sorted. @throws Error with etcd's message for an invalid URL */
 export function readUrls(name: string, text: string): string[] {
   if (text === '' || (text === '*' && URL_FLAGS[name]?.star === true)) return text === '' ? [] : ['*'];
   const urls = text.split(',').map((each) => each.trim());
@@ -26,11 +23,11 @@ export function readUrls(name: string, text: string): string[] {
   return [...new Set(urls)].toSorted();
 }
 
-/** @throws Error with etcd's text */
+/** @throws Error with etcd's message */
 export function requireUrl(text: string): void {
   const parts = /^([a-z][a-z0-9+.-]*):\/\/([^/?#]*)(.*)$/i.exec(text);
   const scheme = parts?.[1]?.toLowerCase() ?? '';
-  if (scheme === 'unix' || scheme === 'unixs') throw new Error(`unix sockets are not served here: ${text}`);
+  if (scheme === 'unix' || scheme === 'unixs') throw new Error(`unix sockets are not supported: ${text}`);
   if (scheme !== 'http' && scheme !== 'https')
     throw new Error(`URL scheme must be http, https, unix, or unixs: ${text}`);
   const authority = parts?.[2] ?? '';

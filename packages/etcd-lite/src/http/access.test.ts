@@ -10,8 +10,8 @@ async function ask(options: Partial<AccessOptions>, asked: Asked): Promise<HttpR
   return withAccess({ cors: ['*'], hosts: ['*'], ...options }, hello)(request('/', asked));
 }
 
-suite('who may ask over HTTP', () => {
-  test('with a whitelist of hosts, plain requests must name one of them', async () => {
+suite('HTTP access control', () => {
+  test('with a host whitelist, plain HTTP requests must name a listed host', async () => {
     const hosts = ['etcd.example', '::1'];
     const named = (host: string): Asked => ({ headers: { host } });
     assert.equal((await ask({ hosts }, named('etcd.example:2379'))).status, 200);
@@ -23,7 +23,7 @@ suite('who may ask over HTTP', () => {
     assert.equal((await ask({ hosts: [] }, named('evil.example'))).status, 200);
   });
 
-  test('origins that are allowed are told so', async () => {
+  test('allowed origins get CORS headers', async () => {
     const from = (origin: string): Asked => ({ headers: { origin } });
     const allowed = async (cors: string[], origin: string): Promise<string | undefined> =>
       (await ask({ cors }, from(origin))).headers['access-control-allow-origin'];
@@ -32,7 +32,7 @@ suite('who may ask over HTTP', () => {
     assert.equal(await allowed(['http://a'], 'http://b'), undefined);
   });
 
-  test('browsers may ask first', async () => {
+  test('responds to preflight requests', async () => {
     const { status, body, headers } = await ask({}, { method: 'OPTIONS' });
     assert.deepEqual([status, body], [200, '']);
     assert.equal(headers['access-control-allow-methods'], 'POST, GET, OPTIONS, PUT, DELETE');

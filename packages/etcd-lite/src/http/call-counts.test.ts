@@ -6,8 +6,8 @@ import { Histogram } from '../core/histogram.ts';
 import { CallCounts, counted } from './call-counts.ts';
 import { counter, histogram } from './metrics/family.ts';
 
-suite('counting', () => {
-  test('calls are counted by how they end, and answered untouched', async () => {
+suite('call metrics', () => {
+  test('calls are counted by status, and their results pass through unchanged', async () => {
     const clock = new FakeClock();
     const counts = new CallCounts('unary', true);
     const answers = [() => 1, () => Promise.resolve(2), () => Promise.reject(new EtcdError('noLeader'))];
@@ -23,7 +23,7 @@ suite('counting', () => {
     assert.equal(counts.seconds?.count, 3);
   });
 
-  test('a histogram shows how many were at most as large as each bound', () => {
+  test('histogram buckets are cumulative', () => {
     const sizes = Histogram.exponential(1, 2, 3);
     for (const size of [0.5, 1, 3, 100]) sizes.observe(size);
     const samples = histogram('sizes', '', () => [[{ of: 'x' }, sizes]]).read();

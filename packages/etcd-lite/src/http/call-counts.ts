@@ -10,7 +10,7 @@ export class CallCounts {
   /** Durations in go-grpc-prometheus' buckets; undefined unless `--metrics=extensive` asks for them. */
   readonly seconds: Histogram | undefined;
   started = 0;
-  /** Number of answers by gRPC status code; 0 is success. */
+  /** Number of responses by gRPC status code; 0 is success. */
   readonly handled: number[] = [];
   /** Number of messages, and of their bytes. */
   received = 0;
@@ -25,7 +25,7 @@ export class CallCounts {
       : undefined;
   }
 
-  /** Number of calls that have begun and are not answered yet. */
+  /** Number of calls in progress. */
   get running(): number {
     return this.started - this.handled.reduce((sum, each) => sum + each, 0);
   }

@@ -28,49 +28,55 @@ suite('health over HTTP', () => {
   const healthy = '{"health":"true","reason":""}';
   const unhealthy = (reason: string): string => `{"health":"false","reason":"${reason}"}\n`;
   const cases: readonly (readonly [string, Partial<Probed>, string, number, string])[] = [
-    ['all is well', {}, '/health', 200, healthy],
-    ['there is no leader', { hasLeader: false }, '/health', 503, unhealthy('RAFT NO LEADER')],
+    ['a healthy member', {}, '/health', 200, healthy],
+    ['no leader', { hasLeader: false }, '/health', 503, unhealthy('RAFT NO LEADER')],
+    ['no leader, with a serializable check', { hasLeader: false }, '/health?serializable=true', 200, healthy],
+    ['a NOSPACE alarm', { alarms: [AlarmType.NOSPACE] }, '/health', 503, unhealthy('ALARM NOSPACE')],
     [
-      'there is no leader, and none is asked for',
-      { hasLeader: false },
-      '/health?serializable=true',
+      'the active alarm is excluded',
+      { alarms: [AlarmType.NOSPACE] },
+      '/health?exclude=NOSPACE',
       200,
       healthy,
     ],
-    ['space has run out', { alarms: [AlarmType.NOSPACE] }, '/health', 503, unhealthy('ALARM NOSPACE')],
-    ['that alarm is overlooked', { alarms: [AlarmType.NOSPACE] }, '/health?exclude=NOSPACE', 200, healthy],
     [
-      'another alarm is overlooked',
+      'a different alarm is excluded',
       { alarms: [AlarmType.NOSPACE, AlarmType.CORRUPT] },
       '/health?exclude=NOSPACE',
       503,
       unhealthy('ALARM CORRUPT'),
     ],
     [
-      'nobody confirms reads',
+      'linearizable reads time out',
       noQuorum,
       '/health',
       503,
       unhealthy('RANGE ERROR:etcdserver: request timed out'),
     ],
-    ['the process is up, without a quorum', noQuorum, '/livez', 200, 'ok\n'],
+    ['liveness without a quorum', noQuorum, '/livez', 200, 'ok\n'],
     [
-      'it cannot serve',
+      'readiness without a quorum',
       noQuorum,
       '/readyz',
       503,
       '[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed: etcdserver: request timed out\n[+]non_learner ok\n\n',
     ],
-    ['that check is left out', noQuorum, '/readyz?exclude=linearizable_read&exclude=bogus', 200, 'ok\n'],
     [
-      'a check alone',
+      'the failing check is excluded',
+      noQuorum,
+      '/readyz?exclude=linearizable_read&exclude=bogus',
+      200,
+      'ok\n',
+    ],
+    [
+      'a single check',
       noQuorum,
       '/readyz/linearizable_read',
       503,
       '[-]linearizable_read failed: etcdserver: request timed out\n\n',
     ],
     [
-      'another alone, in words',
+      'a single check with verbose output',
       noQuorum,
       '/readyz/serializable_read?verbose',
       200,
@@ -91,7 +97,7 @@ suite('health over HTTP', () => {
       '[-]data_corruption failed: alarm activated: CORRUPT\n\n',
     ],
     [
-      'damage, and the process',
+      'liveness with corrupt data',
       corrupt,
       '/livez',
       503,
@@ -101,7 +107,7 @@ suite('health over HTTP', () => {
   for (const [title, state, url, status, body] of cases)
     test(`${title}: ${url}`, async () => assert.deepEqual(await get(state, url), [status, body]));
 
-  test('what checks found is counted', async () => {
+  test('check results are counted', async () => {
     const counts = new HealthCounts();
     const member = { ...well, ...noQuorum };
     await healthHandler(member, counts)(request('/health'));

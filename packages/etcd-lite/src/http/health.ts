@@ -69,7 +69,7 @@ export function healthHandler(member: Probed, counts: HealthCounts): HttpHandler
   });
 }
 
-/** Returns an empty text if the member is healthy. */
+/** Returns an empty string if the member is healthy. */
 async function healthProblem(
   member: Probed,
   excluded: ReadonlySet<string>,

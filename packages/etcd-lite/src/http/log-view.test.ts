@@ -5,7 +5,7 @@ import { CompareResult, CompareTarget } from '@kubelab/rpc/etcd';
 import { loneMember } from '../testing/lone-member.ts';
 import { entriesOfRevisions } from './log-view.ts';
 
-test('each revision is found at the entry that made it, among refused transactions, copies and other writes', async (t) => {
+test('maps each revision to the entry that created it, among failed transactions, duplicates and other writes', async (t) => {
   const member = await loneMember();
   t.after(() => member.stop());
   const random = seededRandom(3);

@@ -10,15 +10,15 @@ const ENTRIES_MAX = 30;
 const KEYS_MAX = 10;
 /** Other requests wait while the log is searched. */
 const SEARCHED_ENTRIES_MAX = 10_000;
-/** Not every entry makes a revision, so twice as many are searched, and these. */
+/** Not every entry creates a revision, so the search covers twice as many entries as revisions, plus this many. */
 const SPARE_ENTRIES = 500;
 const SEARCHED_DISK_BYTES_MAX = 24 * 1024 * 1024;
 
 type Viewed = Pick<Member, 'raft' | 'machine' | 'applied' | 'parts'>;
 
 /**
- * `GET /debug/raft` shows the state of this member's Raft, and what the last entries of its log do: operations and keys, never values.
- * Meant for people, like etcd's other `/debug/` paths. With `?since=REVISION` it also tells which entries have made the revisions since.
+ * `GET /debug/raft` shows this member's Raft state and its latest log entries, with operations and keys but never values. Like etcd's other
+ * `/debug/` paths, it is meant for people. With `?since=REVISION`, it also reports which entry created each revision since then.
  */
 export function logViewHandler(member: Viewed): HttpHandler {
   const { raft } = member;
@@ -45,7 +45,7 @@ export function logViewHandler(member: Viewed): HttpHandler {
   });
 }
 
-/** `[index, term]` by revision, as far as the log still has the entries and the revisions are not compacted. */
+/** `[index, term]` by revision, for revisions that are not compacted and whose entries are still in the log. */
 export async function entriesOfRevisions(
   member: Viewed,
   since: number,
@@ -62,7 +62,7 @@ export async function entriesOfRevisions(
   return found;
 }
 
-/** The requests of the log, oldest first, far enough back for a revision. The older ones may only be on the disk. */
+/** The requests in the log, oldest first, going back far enough to cover a revision. Older ones may have to be read from disk. */
 async function entriesSince({ raft, machine, applied, parts: { wal } }: Viewed, since: number) {
   const count = Math.min(2 * (machine.store.revision - since) + SPARE_ENTRIES, SEARCHED_ENTRIES_MAX);
   const kept = raft.lastEntries(Math.max(count, 1));

@@ -18,7 +18,7 @@ export interface HttpRequest {
 export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Each piece of an iterator is sent as soon as it is there. */
+  /** Each chunk of an iterator is sent as soon as it is available. */
   readonly body: string | AsyncIterable<string>;
 }
 
@@ -33,7 +33,7 @@ export function plainText(status: number, text: string): HttpResponse {
   };
 }
 
-/** Serves GET by `handler`, and refuses all other methods. */
+/** Serves GET by `handler`, and rejects all other methods. */
 export function onlyGet(handler: HttpHandler): HttpHandler {
   const refusal = plainText(405, 'Method Not Allowed');
   const headers = { ...refusal.headers, allow: 'GET' };

@@ -7,7 +7,7 @@ import { silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { requestListener } from './serve.ts';
 
-test('an answer that its client reads slowly leaves no listeners behind for each pause', async (t) => {
+test('streaming to a slow client does not leak a listener for each pause', async (t) => {
   const PIECES = 40;
   const piece = 'x'.repeat(512 * 1024);
   async function* body(): AsyncGenerator<string> {
@@ -33,7 +33,7 @@ test('an answer that its client reads slowly leaves no listeners behind for each
     bytes += data.length;
     most = Math.max(most, answer?.listenerCount('close') ?? 0);
   });
-  await eventually('all of it', () => bytes > PIECES * piece.length);
+  await eventually('the whole response', () => bytes > PIECES * piece.length);
   socket.destroy();
   assert.ok(most < 8, `${most} listeners`);
 });

@@ -9,7 +9,7 @@ export function requestListener(handler: HttpHandler, log: Logger): RequestListe
   return (incoming, outgoing) => {
     const answer = async (): Promise<void> => {
       const gone = new AbortController();
-      outgoing.once('close', () => gone.abort(new Error('the client is gone')));
+      outgoing.once('close', () => gone.abort(new Error('the client has disconnected')));
       const request = requestOf(incoming, gone.signal);
       await send(
         request === undefined ? plainText(400, '400 Bad Request') : await handler(request),
@@ -42,7 +42,7 @@ function requestOf(incoming: IncomingMessage, signal: AbortSignal): HttpRequest 
       ),
     },
     body: incoming,
-    // Checked by its value, because HTTP/2 gives its socket as a proxy on which `in` does not work.
+    // Check the value, because HTTP/2 exposes its socket as a proxy on which `in` does not work.
     isSecure: (socket as Partial<TLSSocket>).encrypted === true,
     peer: `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`,
     signal,

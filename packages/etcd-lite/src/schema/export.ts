@@ -37,8 +37,8 @@ const CLUSTER_VERSION = '3.5.0';
 type Entries = [key: Uint8Array, value: Uint8Array][];
 
 /**
- * Exports the state as the buckets of etcd's database. It is the state at the first step, although the store may change while the generator
- * runs. Small parts are copied at once. The versions of keys never change, so only their order takes memory.
+ * Exports the state as the buckets of etcd's database. It captures the state when the generator starts, although the store may change
+ * afterwards. Small parts are copied immediately. The versions of keys never change, so only their order takes memory.
  * Invariants
  *   SNAP-1  a snapshot is the state after exactly one log entry: all of it, and nothing later
  */

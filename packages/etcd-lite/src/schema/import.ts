@@ -20,9 +20,9 @@ import {
 } from './buckets.ts';
 
 /**
- * Reads the state from an etcd database, without the members, because a restored cluster has others. A `bumpRevision` > 0 is added to the
- * revision, and everything before is compacted, so that clients which have seen later revisions than the database has are told to list
- * again. Throws `DatabaseDamagedError` for anything that etcd would not have written.
+ * Reads the state from an etcd database, without the members, because a restored cluster has new ones. A `bumpRevision` > 0 is added to the
+ * revision, and everything before is compacted, so that clients which have seen later revisions than the database has have to relist.
+ * Throws `DatabaseDamagedError` for anything that etcd would not have written.
  */
 export async function importState(database: DatabaseReader, bumpRevision = 0): Promise<State> {
   const meta = await small(database, BUCKETS.meta);
@@ -31,7 +31,7 @@ export async function importState(database: DatabaseReader, bumpRevision = 0): P
   const { versions, newest } = await readVersions(database);
   const revision = Math.max(FIRST_REVISION, newest, finished, scheduled) + bumpRevision;
   const store = MvccStore.restore(revision, finished, versions, keyText);
-  // In the second case a compaction was under way when the snapshot was made.
+  // In the second case a compaction was in progress when the snapshot was taken.
   if (bumpRevision > 0) store.compact(revision);
   else if (scheduled > finished) store.compact(scheduled);
   while (store.sweep());
@@ -39,9 +39,10 @@ export async function importState(database: DatabaseReader, bumpRevision = 0): P
   const lessor = new Lessor();
   for (const { value, entry } of await decoded(database, BUCKETS.lease, leaseCodec.decode)) {
     const { ID, TTL, remainingTtl } = value;
-    if (ID === 0 || lessor.get(ID) !== undefined) throw entry.damaged('a lease without an id of its own');
+    if (ID === 0 || lessor.get(ID) !== undefined)
+      throw entry.damaged('a lease with a missing or duplicate id');
     if (![TTL, remainingTtl].every(isCount) || TTL > LEASE_TTL_MAX)
-      throw entry.damaged(`a lease of ${TTL} s, of which ${remainingTtl} are left`);
+      throw entry.damaged(`a lease with a TTL of ${TTL} s has ${remainingTtl} s remaining`);
     lessor.grant(ID, TTL, remainingTtl);
   }
   for (const { latest, text } of store.histories())
@@ -84,7 +85,7 @@ async function readVersions(
   for await (const leaf of database.leaves(BUCKETS.key)) {
     for (const [at, { key, value }] of leaf.entries.entries()) {
       const revision = parseRevision(key);
-      if (revision === undefined) throw leaf.damaged(at, 'its key is no revision');
+      if (revision === undefined) throw leaf.damaged(at, 'its key is not a valid revision');
       newest = revision.main;
       const version = versionRecord(leaf, at, revision, value);
       if (version !== undefined) versions.push(version);
@@ -102,7 +103,7 @@ function versionRecord(
 ): VersionRecord | undefined {
   if (bytes.length === 0) return undefined;
   const kv = leaf.decode(at, () => keyValueCodec.decode(bytes));
-  if (kv.key.length === 0) throw leaf.damaged(at, 'a version of no key');
+  if (kv.key.length === 0) throw leaf.damaged(at, 'a version without a key');
   if (isTombstone) {
     return { key: kv.key, createRevision: 0, modRevision: main, version: 0, value: EMPTY, lease: 0, sub };
   }
@@ -111,7 +112,7 @@ function versionRecord(
   if (!isSound || !isCount(createRevision) || !isCount(version) || createRevision * version === 0)
     throw leaf.damaged(
       at,
-      `its key says revision ${main}, its value version ${version} of ${modRevision} since ${createRevision}`,
+      `key has revision ${main}, but value has version ${version}, mod revision ${modRevision}, create revision ${createRevision}`,
     );
   return { key, createRevision, modRevision, version, value, lease, sub };
 }
@@ -146,7 +147,7 @@ function compactRevision(database: DatabaseReader, meta: ReadonlyMap<string, Buf
   const bytes = meta.get(key);
   if (bytes === undefined) return -1;
   const revision = parseRevision(bytes);
-  if (revision === undefined) throw database.damaged(`${key} is no revision`);
+  if (revision === undefined) throw database.damaged(`${key} is not a valid revision`);
   return revision.main;
 }
 

@@ -95,7 +95,7 @@ const fromContent = (content: Content): Promise<DatabaseReader> =>
   write([...content].map(([name, entries]) => bucketOf(name, entries)));
 
 describe("etcd's database", () => {
-  test('a state exported and imported again is the same: keys, deletions, leases, auth, alarms', async () => {
+  test('export and import preserve keys, deletions, leases, auth and alarms', async () => {
     const state = newState();
     state.lessor.grant(5, 60, 40);
     state.lessor.grant(0x7000_0000_0000_0001n, 100);
@@ -119,7 +119,7 @@ describe("etcd's database", () => {
     for (const revision of [300, 350, 0]) assert.equal(hashOf(imported, revision), hashOf(state, revision));
   });
 
-  test('any history is the same after a way through the file', async () => {
+  test('any history survives a round trip through the file', async () => {
     const step = fc.record({
       key: fc.constantFrom('a', 'b', 'c', 'd'),
       value: fc.string({ maxLength: 5 }),
@@ -141,7 +141,7 @@ describe("etcd's database", () => {
     );
   });
 
-  test('SNAP-1 what is written, deleted or compacted meanwhile is not in the snapshot', async () => {
+  test('SNAP-1 concurrent writes, deletions and compactions do not affect a snapshot', async () => {
     const state = newState();
     for (let i = 0; i < 2000; i++) put(state, `k${i}`, 'before');
     const expected = dump(state);
@@ -160,7 +160,7 @@ describe("etcd's database", () => {
     assert.deepEqual(dump(await importState(await write(step.value))), expected);
   });
 
-  test('a raised revision: everything before is compacted, what is alive stays', async () => {
+  test('bumping the revision compacts all history and keeps the live keys', async () => {
     const state = newState();
     put(state, 'a', '1');
     put(state, 'a', '2');
@@ -173,7 +173,7 @@ describe("etcd's database", () => {
     assert.throws(() => store.range({ start: 'a', end: undefined }, 1004), /compacted/);
   });
 
-  test('a compaction that was under way is ended; a revision that was only reserved counts', async () => {
+  test('import completes an unfinished compaction, and honours a revision that was only reserved', async () => {
     const state = newState();
     for (let i = 0; i < 10; i++) put(state, 'a', `v${i}`);
     const content = await contentOf(await write(exported(state)));
@@ -188,7 +188,7 @@ describe("etcd's database", () => {
     );
   });
 
-  test('of two versions of a key in one revision, which etcd lets happen, the last counts', async () => {
+  test('if etcd wrote two versions of a key in one revision, the last one wins', async () => {
     const content = await contentOf(await write(exported(newState())));
     const put1 = {
       key: Buffer.from('a'),
@@ -210,27 +210,27 @@ describe("etcd's database", () => {
     assert.equal(store.get('a', 2), undefined);
   });
 
-  test('what etcd would not have written is refused, with the place', async () => {
+  test('data that etcd would not have written is rejected with its location', async () => {
     const state = newState();
     put(state, 'a', '1');
     const kv = { key: Buffer.from('a'), createRevision: 2, modRevision: 2, version: 1 };
     const at2 = revisionBytes({ main: 2, sub: 0, isTombstone: false });
     const cases: readonly [bucket: string, key: Uint8Array, value: Uint8Array, message: RegExp][] = [
-      [BUCKETS.key, Buffer.from('nonsense'), keyValueCodec.encode(kv), /its key is no revision/],
+      [BUCKETS.key, Buffer.from('nonsense'), keyValueCodec.encode(kv), /its key is not a valid revision/],
       [BUCKETS.key, at2, Buffer.from([0x0a, 0x7f]), /index out of range|beyond/],
       [
         BUCKETS.key,
         at2,
         keyValueCodec.encode({ ...kv, modRevision: 9 }),
-        /revision 2, its value version 1 of 9 since 2/,
+        /revision 2, but value has version 1, mod revision 9, create revision 2/,
       ],
-      [BUCKETS.key, at2, keyValueCodec.encode({ ...kv, key: Buffer.alloc(0) }), /a version of no key/],
-      [BUCKETS.lease, uint64(1), Buffer.alloc(0), /a lease without an id/],
+      [BUCKETS.key, at2, keyValueCodec.encode({ ...kv, key: Buffer.alloc(0) }), /a version without a key/],
+      [BUCKETS.lease, uint64(1), Buffer.alloc(0), /a lease with a missing or duplicate id/],
       [
         BUCKETS.meta,
         Buffer.from(META_KEYS.finishedCompact),
         Buffer.from('x'),
-        /finishedCompactRev is no revision/,
+        /finishedCompactRev is not a valid revision/,
       ],
     ];
     for (const [bucket, key, value, message] of cases) {
@@ -245,7 +245,7 @@ describe("etcd's database", () => {
     }
   });
 
-  test('whatever byte is wrong: the database is read, or refused as damaged; nothing else happens', async () => {
+  test('a database with any one corrupted byte is either readable or reported as damaged', async () => {
     const state = newState();
     state.lessor.grant(5, 60);
     state.auth.addUser('root', Buffer.from('$2b$04$hash'), false);
@@ -272,7 +272,7 @@ describe("etcd's database", () => {
     );
   });
 
-  test('revisions are keys as etcd has them', () => {
+  test("revisions are encoded as keys in etcd's format", () => {
     const bytes = revisionBytes({ main: 2 ** 33 + 5, sub: 7, isTombstone: true });
     assert.equal(bytes.toString('hex'), '00000002000000055f000000000000000774');
     assert.deepEqual(parseRevision(bytes), { main: 2 ** 33 + 5, sub: 7, isTombstone: true });
@@ -281,14 +281,14 @@ describe("etcd's database", () => {
 });
 
 describe('HashKV', () => {
-  test('is the hash that etcd 3.4 answers for the same history', () => {
+  test('equals the hash that etcd 3.4 returns for the same history', () => {
     // The expected hashes are from `etcdctl endpoint hashkv` on a real etcd after the same requests.
     const state = newState();
     for (let i = 1; i <= 20; i++) put(state, `k${i}`, `v${i}`);
     assert.equal(hashOf(state, 10), 258605079);
   });
 
-  test('a version compacted away, or replaced up to the revision, does not count', () => {
+  test('ignores versions that were compacted, or replaced by the requested revision', () => {
     const one = newState();
     const other = newState();
     for (const state of [one, other]) {
@@ -304,7 +304,7 @@ describe('HashKV', () => {
     assert.notEqual(hashOf(one, 4), hashOf(other, 4));
   });
 
-  test('refuses revisions that are compacted or to come', () => {
+  test('rejects compacted and future revisions', () => {
     const state = newState();
     for (let i = 0; i < 5; i++) put(state, 'a', `${i}`);
     state.store.compact(4);

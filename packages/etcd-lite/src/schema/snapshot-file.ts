@@ -21,7 +21,7 @@ const READ_BYTES = 1024 * 1024;
 
 /**
  * Opens a file of `etcdctl snapshot save`: a database followed by its SHA-256. With `skipHashCheck` the checksum may be wrong or missing,
- * as in a copy of `member/snap/db`. Throws `SnapshotRefusedError` with etcd's text, or `DatabaseDamagedError`.
+ * as in a copy of `member/snap/db`. Throws `SnapshotRefusedError` with etcd's message, or `DatabaseDamagedError`.
  */
 export async function openSnapshot(
   disk: Disk,
@@ -65,13 +65,13 @@ async function checkHash(file: DiskFile, path: string, databaseBytes: number, fo
   if (found === expected) return;
   throw new SnapshotRefusedError(
     `${path}: expected sha256 ${expected}, got ${found} of the ${databaseBytes} bytes before offset ${databaseBytes}: ` +
-      'the snapshot was changed after it was saved; take another copy of it, or save a new one',
+      'the snapshot was changed after it was saved; use another copy, or save a new one',
   );
 }
 
 function missingHash(path: string, size: number): SnapshotRefusedError {
   return new SnapshotRefusedError(
     `snapshot missing hash but --skip-hash-check=false: ${path} has ${size} bytes, without a checksum at its end; ` +
-      'it is cut off (save it again), or a copy of member/snap/db (give --skip-hash-check)',
+      'it is either truncated (save it again) or a copy of member/snap/db (use --skip-hash-check)',
   );
 }

@@ -31,7 +31,7 @@ export async function snapshotStatus(database: DatabaseReader): Promise<Snapshot
           version = value.toString();
         if (bucket !== BUCKETS.key) continue;
         const found = parseRevision(key);
-        if (found === undefined) throw leaf.damaged(at, 'its key is no revision');
+        if (found === undefined) throw leaf.damaged(at, 'its key is not a valid revision');
         revision = found.main;
         const kv = leaf.decode(at, () => keyValueCodec.decode(value));
         const name = Buffer.from(kv.key).toString('latin1');

@@ -33,7 +33,7 @@ type Call = Credentials | undefined;
 export function authService(member: Member) {
   const { auth: gate } = member;
 
-  /** Makes the handler of an RPC whose request is proposed as it is. */
+  /** Creates the handler of an RPC whose request is proposed unchanged. */
   const change =
     <K extends keyof AuthChange>(kind: K) =>
     (request: NonNullable<AuthChange[K]>, call?: Call): Promise<Init<AuthResponse>> =>
@@ -105,8 +105,8 @@ export function authService(member: Member) {
   }
 
   /**
-   * Passwords are hashed before the proposal, because hashing takes long and the log must not hold passwords. Callers
-   * that may not change users are refused first.
+   * Passwords are hashed before the proposal, because hashing takes long and the log must not hold passwords. Callers that may not change
+   * users are rejected first.
    */
   async function hash(password: string, call: Call): Promise<string> {
     await gate.requireRoot(call);
@@ -134,7 +134,7 @@ export function authService(member: Member) {
   };
 }
 
-/** Refuses callers without the role that an RPC needs, independent of the request. */
+/** Rejects callers without the role that an RPC needs, independent of the request. */
 export function authGuard({ auth }: Member): Guard {
   return (_request, call) => {
     const whom = auth.isEnabled ? POLICY[call.path] : undefined;

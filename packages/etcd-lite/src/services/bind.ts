@@ -45,7 +45,7 @@ export function bindServices(
 
   /** Checks for every call. */
   const always: Guard[] = [apiVersionGuard, learnerGuard(member), authGuard(member)];
-  /** With the metadata `hasleader`, a client asks for an error at once if there is no leader. */
+  /** With the metadata `hasleader`, a client asks for an error immediately if there is no leader. */
   const leaderGuard: Guard = (_request, call) => {
     if (needsLeader(call) && member.leadership.leader === undefined) throw new EtcdError('noLeader');
   };
@@ -145,7 +145,7 @@ function needsLeader(call: CallInfo): boolean {
   return call.header('hasleader') === 'true';
 }
 
-/** Refuses client versions that are not valid text, because etcd counts its clients by version. Headers arrive as latin1. */
+/** Rejects client versions that are not valid text, because etcd counts its clients by version. Headers arrive as latin1. */
 const apiVersionGuard: Guard = (_request, call) => {
   const version = call.header('client-api-version');
   if (version !== undefined && !isUtf8(Buffer.from(version, 'latin1')))

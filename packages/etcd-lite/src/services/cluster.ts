@@ -52,10 +52,7 @@ export function clusterService(member: Member) {
     return listed(await membershipManager.changes.change({ kind: 'promote', raftId: raftIdOf(ID) }));
   }
 
-  /**
-   * Anything but a URL is refused, because in the log it would crash each member that looks for another at that address (etcd's members
-   * too).
-   */
+  /** Rejects invalid URLs. Once in the log, one would crash every member that tries to connect to it, as it does in etcd. */
   async function update({ ID, peerURLs }: MemberUpdateRequest): Promise<Init<MemberListResponse>> {
     validUrls(peerURLs);
     await member.propose({ memberUpdate: { raftId: raftIdOf(ID), peerUrls: [...peerURLs] } });

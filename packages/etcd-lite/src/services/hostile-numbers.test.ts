@@ -78,7 +78,7 @@ function requestsWith(
   ];
 }
 
-describe('numbers that JavaScript has no number for', () => {
+describe("64-bit integers outside JavaScript's safe range", () => {
   const handlers = new Map<string, UnaryHandler<unknown, unknown>>();
   let member: Member;
 
@@ -99,7 +99,7 @@ describe('numbers that JavaScript has no number for', () => {
   after(() => member.stop());
 
   for (const n of EXTREMES) {
-    test(`${n} is answered, or refused, and ends nothing`, async () => {
+    test(`${n} gets a response or an error, and does not crash the member`, async () => {
       for (const [service, rpc, request] of requestsWith(n)) {
         const method = must(etcdServices[service][rpc]);
         const handler = must(handlers.get(method.path));
@@ -119,7 +119,7 @@ describe('numbers that JavaScript has no number for', () => {
     });
   }
 
-  test('a limit beyond all keys is none, and what is compared with is more than any revision', async () => {
+  test('a huge limit means no limit, and a huge comparison value is greater than any revision', async () => {
     const asked = received('KV', 'Range', { ...all, limit: 2n ** 63n - 1n }) as RangeRequest;
     const { kvs } = executeRange(member.machine.store, asked);
     assert.ok((kvs?.length ?? 0) > 0);
@@ -132,7 +132,7 @@ describe('numbers that JavaScript has no number for', () => {
     assert.equal(succeeded, true);
   });
 
-  test('a watch from beyond all revisions outlives a state that is restored', () => {
+  test('a watch from a huge revision survives a snapshot restore', () => {
     const sent: object[] = [];
     const session = new WatchSession(member, { send: (response) => sent.push(response) > 0 }, 600_000);
     const createRequest = { key, startRevision: 2n ** 62n };
@@ -143,7 +143,7 @@ describe('numbers that JavaScript has no number for', () => {
     assert.equal(sent.length, 1);
   });
 
-  test('what is no URL is not written into the log as one', async () => {
+  test('an invalid URL is never written to the log', async () => {
     const update = must(handlers.get('/etcdserverpb.Cluster/MemberUpdate'));
     const call = { path: '', header: () => undefined } as unknown as CallInfo;
     for (const peerURLs of [[], ['garbage'], ['http://x:99999'], ['']]) {

@@ -46,7 +46,7 @@ export function kvService(member: Member) {
     return withHeader(member, executeRange(machine.store, request));
   }
 
-  /** The answer in parts, for results that are too large for one message or for the client's memory. */
+  /** The response in parts, for results that are too large for one message or for the client's memory. */
   async function rangeStream(
     request: RangeRequest,
     stream: ServerStream<unknown, Init<RangeStreamResponse>>,
@@ -69,10 +69,7 @@ export function kvService(member: Member) {
     }
   }
 
-  /**
-   * Checked directly before the state is read, without an `await` in between, so that users and keys that were changed together are also
-   * seen together.
-   */
+  /** Checked immediately before the state is read, with no `await` in between, so that permissions and keys come from the same state. */
   function mayRead(who: AuthInfo, { key, rangeEnd }: RangeRequest): void {
     if (auth.isEnabled) checkKeys(auth.store, who, keyRange(key, rangeEnd), 'read');
     refuseIfCorrupt();

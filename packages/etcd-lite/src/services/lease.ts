@@ -61,7 +61,7 @@ export function leaseService(member: Member) {
     return answer;
   }
 
-  /** Also called by other members, which then check themselves whether their caller has the permission. */
+  /** Also called by other members, which then authorize their caller themselves. */
   async function askTimeToLive(request: LeaseTimeToLiveRequest): Promise<Init<LeaseTimeToLiveResponse>> {
     if (!member.leadership.isLeader) {
       const answer = await askLeader<LeaseTimeToLiveResponse>('LeaseTimeToLive', request);
@@ -96,7 +96,7 @@ export function leaseService(member: Member) {
   /** Returns the TTL in seconds, or 0 if the lease does not exist any more. */
   async function renew(ID: LeaseId): Promise<number> {
     if (!member.leadership.isLeader) return (await askLeader<{ TTL: number }>('LeaseRenew', { ID })).TTL;
-    // A member that was deposed without noticing must not promise that the lease continues.
+    // A leader that was deposed without noticing must not confirm the renewal.
     await member.linearize();
     return member.leases.renew(ID);
   }

@@ -31,7 +31,7 @@ function unaryOf({ unary: given }: ServiceHandlers): (request: string, call: Cal
   return must(given?.Range, 'a handler') as (request: string, call: CallInfo) => unknown;
 }
 
-test('a call passes the guards of all routes, then its own, then comes to its handler', async () => {
+test("a call passes the common guards, then its route's guards, and then reaches its handler", async () => {
   const { handlers, seen } = served((guard) =>
     unary((request: string) => `${request}!`, guard('slow one'), guard('two')),
   );
@@ -44,12 +44,12 @@ test('a call passes the guards of all routes, then its own, then comes to its ha
   ]);
 });
 
-test('guards that answer at once cost no turn', () => {
+test('synchronous guards do not delay the handler', () => {
   const { handlers } = served((guard) => unary(() => 'now', guard('one')));
   assert.equal(unaryOf(handlers)('', call), 'now');
 });
 
-test('a guard that throws, at once or later, keeps the call from its handler', async () => {
+test('the handler is not called if a guard throws or rejects', async () => {
   for (const refuse of [
     (): void => {
       throw new Error('no');
@@ -64,7 +64,7 @@ test('a guard that throws, at once or later, keeps the call from its handler', a
   }
 });
 
-test('streams pass guards before anything is read of them', async () => {
+test("guards run before a stream's first message is read", async () => {
   const both = served((guard) => bidi(() => Promise.resolve(), guard('own')));
   await both.handlers.bidi?.Range?.(stream);
   assert.deepEqual(both.seen, [

@@ -9,7 +9,7 @@ import type {
 } from '@kubelab/rpc';
 
 /**
- * A check before a call's handler; it throws to refuse the call. `call.path` is the RPC's path; `request` is undefined for calls with a
+ * A check before a call's handler; it throws to reject the call. `call.path` is the RPC's path; `request` is undefined for calls with a
  * stream of requests.
  */
 export type Guard = (request: unknown, call: CallInfo) => void | Promise<void>;
@@ -64,7 +64,7 @@ function guarded({ kind, handler }: Route, guards: readonly Guard[]): Route['han
   };
 }
 
-/** Most checks are synchronous, and the handler then starts in the same turn of the event loop. */
+/** Most checks are synchronous, and the handler then starts in the same event loop iteration. */
 function unaryGuarded(
   handler: UnaryHandler<unknown, unknown>,
   guards: readonly Guard[],

@@ -13,7 +13,7 @@ import { downgrade } from './downgrade.ts';
 import { maintenanceService } from './maintenance.ts';
 import { snapshotService } from './snapshot.ts';
 
-/** A client that takes a limited number of responses. */
+/** A client that accepts a limited number of responses. */
 class SlowClient {
   readonly responses: Init<SnapshotResponse>[] = [];
   readonly peer = 'test';
@@ -58,7 +58,7 @@ class SlowClient {
   }
 }
 
-describe('maintenance of a whole store', () => {
+describe('maintenance RPCs that read the whole store', () => {
   let member: Member;
   const put = (key: string, value: Uint8Array): Promise<unknown> =>
     member.propose({ put: { key: Buffer.from(key), value } });
@@ -71,7 +71,7 @@ describe('maintenance of a whole store', () => {
   });
   after(() => member.stop());
 
-  test('a snapshot is pieces of 32 KiB with what remains, then the SHA-256 of them', async () => {
+  test('a snapshot is sent in 32 KiB chunks with the remaining size, followed by its SHA-256', async () => {
     const client = new SlowClient(Number.POSITIVE_INFINITY);
     await snapshotService(member).snapshot({}, client.stream);
     const blobs = client.responses.map(({ blob }) => Buffer.from(must(blob)));
@@ -93,7 +93,7 @@ describe('maintenance of a whole store', () => {
     assert.equal(state.store.keyCount, 201);
   });
 
-  test('SNAP-1 a client that reads slowly slows the writing down, and gets the state of when it asked', async () => {
+  test('SNAP-1 a slow client applies backpressure, and gets the state at the time of its request', async () => {
     const client = new SlowClient(2);
     const { revision } = member.machine.store;
     const done = snapshotService(member).snapshot({}, client.stream);
@@ -112,7 +112,7 @@ describe('maintenance of a whole store', () => {
     assert.equal(state.store.revision, revision);
   });
 
-  test('nothing more is written for a client that is gone', async () => {
+  test('sending stops when the client disconnects', async () => {
     const client = new SlowClient(2);
     const done = snapshotService(member).snapshot({}, client.stream);
     await client.full();
@@ -121,7 +121,7 @@ describe('maintenance of a whole store', () => {
     assert.equal(client.responses.length, 2);
   });
 
-  test('Hash changes with any write, not by itself', async () => {
+  test('Hash changes with every write, and only then', async () => {
     const { hash } = snapshotService(member);
     const before1 = await hash();
     assert.deepEqual(await hash(), before1);
@@ -129,7 +129,7 @@ describe('maintenance of a whole store', () => {
     assert.notEqual((await hash()).hash, before1.hash);
   });
 
-  test('Defragment takes from the disk what is no longer needed', async () => {
+  test('Defragment frees unused disk space', async () => {
     const { defragment, status } = maintenanceService(member);
     await member.propose({ deleteRange: { key: Buffer.from('k'), rangeEnd: Buffer.from('m') } });
     await defragment();
@@ -144,7 +144,7 @@ describe('maintenance of a whole store', () => {
     assert.equal(member.applied, applied);
   });
 
-  test('Downgrade is validated as etcd 3.5 does it; none is enabled, so none is cancelled', async () => {
+  test('Downgrade is validated as in etcd 3.5, but cannot be enabled or cancelled', async () => {
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;
     const valid = await downgrade(member, { action: VALIDATE, version: '3.4' });
     assert.equal(valid.version, '3.5.0');

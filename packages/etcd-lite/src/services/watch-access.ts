@@ -13,8 +13,8 @@ const REASONS: Partial<Record<EtcdErrorName, string>> = {
 };
 
 /**
- * Returns the reason why the caller may not watch a range, or undefined if it may. This is only checked at the beginning: as in etcd, a
- * watch goes on when permissions are revoked later.
+ * Returns the reason why the caller may not watch a range, or undefined if it may. This is only checked when the watch is created: as in
+ * etcd, it continues if permissions are revoked later.
  */
 export async function watchRefusal(
   auth: AuthGate,

@@ -17,7 +17,7 @@ export interface WatchOutput {
 
 interface OpenWatch extends Watcher {
   readonly id: number;
-  /** 0 if the client named none. */
+  /** 0 if the client did not specify one. */
   readonly startRevision: number;
   readonly progressNotify: boolean;
   readonly fragment: boolean;
@@ -25,13 +25,10 @@ interface OpenWatch extends Watcher {
 }
 
 const NO_WATCH_ID = -1;
-/** Requests of a stream that may wait until the caller is identified. Further ones are refused. */
+/** Requests of a stream that may wait until the caller is identified. Further ones are rejected. */
 const WAITING_MAX = 1000;
 
-/**
- * Number of watches that continue in one turn. 10 000 of them on a stream that has become writable again would delay all other clients by
- * 0.4 s.
- */
+/** The number of watches that catch up per event loop iteration. Resuming 10,000 at once would delay all other clients by 0.4 s. */
 const CAUGHT_UP_AT_ONCE = 64;
 
 /** One Watch stream with any number of watches on it. */
@@ -87,7 +84,7 @@ export class WatchSession implements WatchSink {
     }
   }
 
-  /** To be called when the client has read more and there is room again. */
+  /** Called when the client has read more and there is room again. */
   drained(): void {
     this.#isWritable = true;
     this.#progressIfSynced();
@@ -193,7 +190,7 @@ export class WatchSession implements WatchSink {
     if (!this.#output.send(response)) this.#isWritable = false;
   }
 
-  /** Continues the watches that are behind, one piece of history at a time, in turn. */
+  /** Lets the watches that are behind catch up in turn, one batch of history at a time. */
   #pump(): void {
     if (this.#isPumping || this.#isClosed || this.#behind.size === 0) return;
     this.#isPumping = true;
@@ -213,8 +210,8 @@ export class WatchSession implements WatchSink {
   }
 
   /**
-   * The answer to a progress request covers all watches of the stream. It waits until none is behind (WATCH-4) and
-   * until the client reads on, so a client that sends requests without reading has one answer waiting.
+   * A progress response covers all watches on the stream. It waits until none is behind (WATCH-4) and the client is reading, so a client
+   * that sends requests without reading has at most one response pending.
    */
   #progressIfSynced(): void {
     if (!this.#isProgressDue || !this.#isWritable || this.#behind.size > 0) return;
@@ -223,7 +220,7 @@ export class WatchSession implements WatchSink {
       this.#send({ header: header(this.#member), watchId: NO_WATCH_ID });
   }
 
-  /** A progress notice from before the start of a watch would take its client back in time. */
+  /** A progress notification for a revision before a watch's start would move its client back in time. */
   #hasBegun({ startRevision }: OpenWatch): boolean {
     return startRevision <= this.#member.machine.store.revision;
   }

@@ -49,7 +49,7 @@ suite('automatic compaction', () => {
     assert.equal(world.clock.pendingTimers, 0);
   });
 
-  test('by age: every retention time, to where the store was a retention time ago', async () => {
+  test('stopping during a compaction leaves no timer running', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     await world.minutes(9);
     assert.deepEqual(world.compacted, []);
@@ -59,7 +59,7 @@ suite('automatic compaction', () => {
     assert.equal(world.clock.pendingTimers, 0);
   });
 
-  test('by age over an hour: first after the retention time, then every hour', async () => {
+  test('periodic mode compacts once per retention period, to the revision of one period ago', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 180 * MINUTE_MS });
     await world.minutes(179);
     assert.deepEqual(world.compacted, []);
@@ -71,18 +71,22 @@ suite('automatic compaction', () => {
     world.compaction.stop();
   });
 
-  test('by number: every five minutes, if there are that many', async () => {
+  test('periodic mode with a retention over an hour compacts after the retention period, and then hourly', async () => {
     const world = new World({ mode: 'revision', retention: 7 });
     await world.minutes(5);
     assert.deepEqual(world.compacted, []);
     await world.minutes(10);
     assert.deepEqual(world.compacted, [4, 9]);
     await world.clock.advance(15 * MINUTE_MS);
-    assert.deepEqual(world.compacted, [4, 9], 'nothing was written meanwhile');
+    assert.deepEqual(
+      world.compacted,
+      [4, 9],
+      'revision mode compacts every five minutes if there are enough revisions',
+    );
     world.compaction.stop();
   });
 
-  test('only a leader compacts, but each member knows what it will have to do as one', async () => {
+  test('only the leader compacts, but followers track revisions so that they can take over', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     world.isLeader = false;
     await world.minutes(30);
@@ -93,7 +97,7 @@ suite('automatic compaction', () => {
     world.compaction.stop();
   });
 
-  test('a failure is tried again after a tenth of the time; one that had been done by others is none', async () => {
+  test('a failure is retried after a tenth of the period, and "already compacted" is not a failure', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     world.error = new EtcdError('noLeader');
     await world.minutes(12);

@@ -32,8 +32,7 @@ export function startAutoCompaction(member: Member, flags: EtcdFlags): () => voi
 
 const HOUR_MS = 3_600_000;
 /**
- * The revision is recorded, and a failed compaction repeated, this many times in each period of the retention time, or of an hour if that
- * is shorter.
+ * How often per period the revision is recorded and a failed compaction is retried. The period is the retention time, but at most an hour.
  */
 const NOTES_PER_PERIOD = 10;
 /** Interval between compactions in mode `revision`, as in etcd. */
@@ -111,7 +110,7 @@ export class AutoCompaction {
   }
 }
 
-/** An error that says that this revision was compacted already does not count. */
+/** Ignores the error for a revision that is already compacted. */
 function unlessCompacted(error: unknown): void {
   if (!(error instanceof EtcdError) || error.reason !== 'compacted') throw error;
 }

@@ -41,12 +41,20 @@ const behind = new EtcdError('futureRevision');
 suite('comparing members', () => {
   const leaders: readonly (readonly [string, Record<string, MemberHash | Error>, number])[] = [
     ['equal hashes are fine', { b: SOUND, c: SOUND }, 0],
-    ['another hash is an alarm', { b: SOUND, c: { ...SOUND, hash: 8 } }, 1],
-    ['one that has compacted less cannot be compared', { b: { ...SOUND, hash: 8, compactRevision: 2 } }, 0],
-    ['one that has compacted more than the leader is an alarm', { b: { ...SOUND, compactRevision: 4 } }, 1],
-    ['one that is ahead, but not of the leader by then', { b: { ...SOUND, revision: 12 } }, 0],
-    ['one that is ahead of the leader is an alarm', { b: { ...SOUND, revision: 13 } }, 1],
-    ['one that is behind, or away, says nothing', { b: behind, c: new Error('away') }, 0],
+    ['a different hash raises an alarm', { b: SOUND, c: { ...SOUND, hash: 8 } }, 1],
+    ['a member that has compacted less is skipped', { b: { ...SOUND, hash: 8, compactRevision: 2 } }, 0],
+    [
+      'a member that has compacted more than the leader raises an alarm',
+      { b: { ...SOUND, compactRevision: 4 } },
+      1,
+    ],
+    [
+      'a member that is ahead is fine if the leader has caught up by then',
+      { b: { ...SOUND, revision: 12 } },
+      0,
+    ],
+    ['a member that is ahead of the leader raises an alarm', { b: { ...SOUND, revision: 13 } }, 1],
+    ['a member that is behind or unreachable is skipped', { b: behind, c: new Error('away') }, 0],
   ];
   for (const [title, others, alarms] of leaders) {
     test(title, async () => {
@@ -56,16 +64,16 @@ suite('comparing members', () => {
     });
   }
 
-  test('a member does not begin to serve what the others do not have', async () => {
+  test("a member does not start serving if its data differs from the others'", async () => {
     await new World({ b: SOUND, c: behind }).check.initial();
     await new World({ b: { ...SOUND, hash: 8, compactRevision: 9 } }).check.initial();
     await assert.rejects(
       new World({ b: { ...SOUND, hash: 8 } }).check.initial(),
-      /data differ from those of member b at revision 10/,
+      /data differs from that of member b at revision 10/,
     );
   });
 
-  test('the leader looks again and again, a follower never', async () => {
+  test('the leader checks periodically, and followers never check', async () => {
     const world = new World({ b: { ...SOUND, hash: 8 } });
     world.isLeader = false;
     world.check.every(1000);

@@ -17,7 +17,7 @@ export interface CorruptionCheckOptions {
   readonly own: (revision: number) => Promise<MemberHash>;
   /** Raft ids of the other members. */
   readonly others: () => readonly string[];
-  /** Rejects if that member has no answer: it is behind, has compacted the revision, or does not respond. */
+  /** Rejects if that member has no response: it is behind, has compacted the revision, or does not respond. */
   readonly ask: (raftId: string, revision: number) => Promise<MemberHash>;
   /** Resolves when this member's state contains all that was acknowledged before. */
   readonly linearize: () => Promise<void>;
@@ -43,7 +43,7 @@ export async function startCorruptionCheck(
       return memberHash(await member.askPeer<HashKVResponse>(raftId, 'HashKV', { revision }, timeoutMs));
     },
     linearize: () => member.linearize(),
-    // As in etcd, the alarm names no member, because the check cannot tell which data are wrong.
+    // As in etcd, the alarm names no member, because the check cannot tell which member's data is wrong.
     alarm: () =>
       member.propose({ alarm: { action: AlarmAction.ACTIVATE, memberID: 0, alarm: AlarmType.CORRUPT } }),
   });
@@ -75,7 +75,7 @@ export class CorruptionCheck {
     this.#options = options;
   }
 
-  /** Repeats the check while this member leads. */
+  /** Repeats the check while this member is the leader. */
   every(intervalMs: number): void {
     const { clock, log, isLeader } = this.#options;
     this.#timer = clock.setTimer(intervalMs, () => {
@@ -99,7 +99,7 @@ export class CorruptionCheck {
     for (const [peer, theirs] of await this.#ask(mine.revision)) {
       if (theirs.compactRevision !== mine.compactRevision || theirs.hash === mine.hash) continue;
       log.error('found different hash values from remote peer', { peer, mine, theirs });
-      throw new Error(`data differ from those of member ${peer} at revision ${mine.revision}`);
+      throw new Error(`data differs from that of member ${peer} at revision ${mine.revision}`);
     }
     log.info('initial corruption checking passed', { rev: mine.revision });
   }

@@ -12,8 +12,8 @@ export interface CountsOptions {
 }
 
 /**
- * Counts what a member has done since its start, as plain numbers from which metrics are made on request. The numbers have the same meaning
- * as in etcd: a transaction also counts as each of the operations in it.
+ * Counters since the member started, as plain numbers from which metrics are built on demand. They have the same meaning as in etcd: each
+ * operation in a transaction is counted too.
  */
 export class MemberCounts {
   readonly #options: CountsOptions;
@@ -47,7 +47,7 @@ export class MemberCounts {
     return pending;
   }
 
-  /** To be called when a request was applied. `startMs` is the monotonic time at the beginning. */
+  /** Called when a request was applied. `startMs` is the monotonic time at the beginning. */
   applied(request: InternalRequest, { response, error, changes }: Applied, startMs: number): void {
     const { clock, log } = this.#options;
     const tookMs = clock.monotonic() - startMs;

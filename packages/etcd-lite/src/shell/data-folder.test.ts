@@ -12,14 +12,14 @@ describe('a data directory', { skip: process.platform !== 'linux' && 'Linux only
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  test('is made, for nobody else to read', async () => {
+  test('is created with owner-only permissions', async () => {
     const path = join(folder, 'a', 'b');
     const release = await takeDataFolder(path);
     assert.equal((await stat(path)).mode & 0o777, 0o700);
     release();
   });
 
-  test('is used by one process at a time, whatever it is called', async () => {
+  test('can be used by only one process at a time, under any path', async () => {
     const path = join(folder, 'c');
     const release = await takeDataFolder(path);
     await assert.rejects(takeDataFolder(path), /cannot use --data-dir .*c: another process on this machine/);
@@ -32,13 +32,13 @@ describe('a data directory', { skip: process.platform !== 'linux' && 'Linux only
     again();
   });
 
-  test('that is a file is refused by its name', async () => {
+  test('is rejected with its path if it is a file', async () => {
     const path = join(folder, 'file');
     await writeFile(path, '');
-    await assert.rejects(takeDataFolder(path), /cannot use --data-dir .*file: is not a folder/);
+    await assert.rejects(takeDataFolder(path), /cannot use --data-dir .*file: is not a directory/);
     await assert.rejects(
       takeDataFolder(join(path, 'x')),
-      /cannot use --data-dir .*x: is not a folder, or is below/,
+      /cannot use --data-dir .*x: is not a directory, or its path goes through a file/,
     );
   });
 });

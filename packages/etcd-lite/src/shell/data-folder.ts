@@ -17,7 +17,10 @@ export async function takeDataFolder(dataDir: string): Promise<() => void> {
     await access(dataDir, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const why = code === 'EEXIST' || code === 'ENOTDIR' ? 'is not a folder, or is below a file' : message;
+    const why =
+      code === 'EEXIST' || code === 'ENOTDIR'
+        ? 'is not a directory, or its path goes through a file'
+        : message;
     throw new ConfigError(`cannot use --data-dir ${dataDir}: ${why}`);
   }
   if (process.platform !== 'linux') return () => undefined;
@@ -27,7 +30,7 @@ export async function takeDataFolder(dataDir: string): Promise<() => void> {
     ({ code, message }: NodeJS.ErrnoException) => {
       const why =
         code === 'EADDRINUSE'
-          ? 'another process on this machine uses it: end that one first, or give this member a folder of its own'
+          ? 'another process on this machine is using it: stop that process, or give this member its own directory'
           : message;
       throw new ConfigError(`cannot use --data-dir ${dataDir}: ${why}`);
     },

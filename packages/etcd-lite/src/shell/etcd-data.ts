@@ -6,7 +6,7 @@ export class EtcdDataError extends Error {
   constructor(dataDir: string) {
     const database = join(dataDir, 'member', 'snap', 'db');
     super(
-      `the folder --data-dir ${dataDir} holds the data of an etcd (${database}). Make a data directory of it: ` +
+      `--data-dir ${dataDir} contains data in etcd's format (${database}). To convert it, run ` +
         "'etcdctl snapshot save FILE' while that etcd runs and 'kubelab etcd-lite restore FILE --data-dir NEW …', " +
         `or, once it is stopped, 'kubelab etcd-lite restore ${database} --skip-hash-check --data-dir NEW …'`,
     );

@@ -35,8 +35,8 @@ class World {
   }
 }
 
-describe('the clock of the leases', () => {
-  test('a lease is revoked when its time is over, not before, and a renewal gives it all its time again', async () => {
+describe('lease expiry', () => {
+  test('a lease is revoked when its TTL has passed and not before, and a renewal resets the TTL', async () => {
     const world = new World();
     world.expiry.lead(0);
     world.grant(1, 10);
@@ -52,7 +52,7 @@ describe('the clock of the leases', () => {
     assert.equal(world.expiry.renew(2), 0);
   });
 
-  test('LEASE-2 nobody is revoked by a leader that cannot confirm that it still leads', async () => {
+  test('LEASE-2 a leader that cannot confirm its leadership revokes no leases', async () => {
     const world = new World();
     world.expiry.lead(0);
     world.grant(1, 2);
@@ -64,7 +64,7 @@ describe('the clock of the leases', () => {
     assert.deepEqual(world.revoked, [1]);
   });
 
-  test('a follower revokes nothing, and a new leader counts anew', async () => {
+  test('a follower revokes nothing, and a new leader restarts the TTLs', async () => {
     const world = new World();
     world.lessor.grant(1, 5);
     await world.clock.advance(20_000);
@@ -76,7 +76,7 @@ describe('the clock of the leases', () => {
     assert.deepEqual(world.revoked, [1]);
   });
 
-  test('the rest of long leases is written down, and the next leader goes on from there', async () => {
+  test('the remaining time of long leases is checkpointed, and the next leader continues from it', async () => {
     const world = new World();
     world.expiry.lead(0);
     world.grant(1, 3600);

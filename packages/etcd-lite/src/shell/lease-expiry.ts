@@ -36,7 +36,7 @@ export class LeaseExpiry {
   #timer: Timer | undefined;
   #timerDueMs = Number.POSITIVE_INFINITY;
   #checkpointTimer: Timer | undefined;
-  /** Number of renewals, and of leases found expired, while this member led. */
+  /** Number of renewals, and of leases found expired, while this member was the leader. */
   renewedCount = 0;
   expiredCount = 0;
 
@@ -44,7 +44,7 @@ export class LeaseExpiry {
     this.#options = options;
   }
 
-  /** To be called when this member has become the leader. `extraMs` is added to make up for the time without a leader. */
+  /** Called when this member has become the leader. `extraMs` is added to make up for the time without a leader. */
   lead(extraMs: number): void {
     this.stop();
     this.#isLeading = true;
@@ -67,7 +67,7 @@ export class LeaseExpiry {
     if (!this.#isLeading) return;
     const expiryMs = this.#options.clock.monotonic() + lease.ttl * 1000;
     this.#expiryMs.set(lease.id, expiryMs);
-    // The timer is only compared with the new lease. Looking at all leases for each new one would take a second for every 10 000 leases.
+    // Only compare the timer with the new lease. Scanning all leases for each new one would take a second per 10,000 leases.
     if (expiryMs < this.#timerDueMs) this.#startTimer(expiryMs);
   }
 
@@ -75,10 +75,7 @@ export class LeaseExpiry {
     this.#expiryMs.delete(id);
   }
 
-  /**
-   * Renews a lease and returns its TTL in seconds; 0 if the lease does not exist or has expired (its revocation is
-   * under way).
-   */
+  /** Renews a lease and returns its TTL in seconds; 0 if the lease does not exist or has expired (its revocation is in progress). */
   renew(id: LeaseId): number {
     const lease = this.#options.lease(id);
     const expiryMs = this.#expiryMs.get(id);
@@ -125,7 +122,7 @@ export class LeaseExpiry {
     try {
       await this.#options.confirmLeadership();
       if (!this.#isLeading) return;
-      // Another member may have led meanwhile and renewed them.
+      // Another member may have been leader in the meantime and renewed them.
       const isStillExpired = (id: LeaseId): boolean => (this.#expiryMs.get(id) ?? nowMs + 1) <= nowMs;
       const now = expired.filter(isStillExpired).slice(0, REVOKES_AT_ONCE_MAX);
       await Promise.all(now.map((id) => this.#options.revoke(id)));

@@ -8,7 +8,7 @@ export interface Tuning {
   readonly catchUpEntries: number;
   /** Requests that take longer to apply are logged and counted as slow. */
   readonly slowApplyMs: number;
-  /** Size of one piece of a watch response, for clients that allow fragments. */
+  /** Size of one fragment of a watch response, for clients that allow fragments. */
   readonly fragmentBytesMax: number;
   /** Whether a member asks if it could win an election before it starts one. */
   readonly preVote: boolean;

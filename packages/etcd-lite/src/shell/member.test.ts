@@ -20,8 +20,8 @@ const put = (member: Member, key: string): Promise<unknown> =>
 const keys = (member: Member): string[] =>
   member.machine.store.range({ start: '', end: BEYOND_ALL_KEYS }, 0).kvs.map(({ key }) => textOf(key));
 
-describe('a member alone', () => {
-  test('SM-4 takes writes, and after a crash at any time has all that it acknowledged, each once', async () => {
+describe('a single member', () => {
+  test('SM-4 after a crash at any time, every acknowledged write has been applied exactly once', async () => {
     let disk = new MemoryDisk();
     const acknowledged: string[] = [];
     for (let run = 0; run < 5; run++) {
@@ -42,7 +42,7 @@ describe('a member alone', () => {
     }
   });
 
-  test('WAL-1 a failed sync ends it, and what was not durable was not acknowledged', async () => {
+  test('WAL-1 a failed sync stops the member, and writes that were not durable are not acknowledged', async () => {
     const disk = new MemoryDisk();
     let ended = '';
     const member = await start(disk, { fatal: (msg) => (ended = msg) });
@@ -55,7 +55,7 @@ describe('a member alone', () => {
     assert.deepEqual(keys(member), ['a']);
   });
 
-  test('a full disk refuses writes and says why, reads go on, and with room all goes on', async () => {
+  test('on a full disk, writes are rejected with the reason, reads continue, and writes resume when there is space', async () => {
     const disk = new MemoryDisk();
     const options = { walSegmentBytes: 16_384, snapshotCount: 20 };
     const member = await start(disk, options);
@@ -83,7 +83,7 @@ describe('a member alone', () => {
     await member.stop();
   });
 
-  test('CONF-5 CONF-8 it keeps the id, the pledge and the incarnation that it began with, whatever the flags say later', async () => {
+  test('CONF-5 CONF-8 keeps its original id, earlier vote and incarnation, even if the flags change', async () => {
     const disk = new MemoryDisk();
     const two = parseInitialCluster(['one=http://127.0.0.1:1', 'two=http://127.0.0.1:9'], 'one', 't');
     const founding = { ...foundingOf(two), raftId: two.self.raftId, term: 7, vote: 'x' };
@@ -92,14 +92,14 @@ describe('a member alone', () => {
     assert.notEqual(own, '');
     assert.deepEqual([first.raft.status().term, first.raft.status().vote], [7, 'x']);
     await first.stop();
-    const again = await start(disk, { join: () => assert.fail('there are data') });
+    const again = await start(disk, { join: () => assert.fail('the member already has data') });
     assert.deepEqual([again.raft.status().term, again.raft.status().vote], [7, 'x']);
     assert.equal(again.membershipManager.incarnations.own, own);
     assert.equal(again.clusterView.members.all().length, 2);
     await again.stop();
   });
 
-  test('AUTH-4 a token that has run out is not good again after a restart', async () => {
+  test('AUTH-4 an expired token stays invalid after a restart', async () => {
     const disk = new MemoryDisk();
     const auth = authOptions({ clock: realClock, random: seededRandom(2), ttlMs: 300_000, bcryptCost: 4 });
     const before = await start(disk, { auth });
@@ -117,7 +117,7 @@ describe('a member alone', () => {
     await after.stop();
   });
 
-  test('WAL-3 data without the log that was begun with them are not started from', async () => {
+  test('WAL-3 refuses to start if its log is missing', async () => {
     const disk = new MemoryDisk();
     const member = await start(disk);
     await put(member, 'a');
@@ -129,7 +129,7 @@ describe('a member alone', () => {
     await assert.rejects(start(disk), { name: 'LogMissingError' });
   });
 
-  test('the data of another member is not touched', async () => {
+  test("does not modify another member's data", async () => {
     const disk = new MemoryDisk();
     await (await start(disk)).stop();
     await assert.rejects(

@@ -38,10 +38,7 @@ export interface MemberOptions extends StartUpOptions, MembershipManagerOptions 
 
 const REQUEST_TIMEOUT_MS = 5000;
 
-/**
- * One member: its state, its part in Raft, and the requests that wait for either. Services use this class and nothing
- * below it.
- */
+/** One etcd member: its state, its Raft node, and the requests that wait for either. Services use only this class, and not its parts. */
 export class Member {
   readonly options: MemberOptions;
   readonly tuning: Tuning;
@@ -62,7 +59,7 @@ export class Member {
   readonly #logKeeper: LogKeeper;
   #appliedTerm: number;
   #applied: number;
-  /** Index of the last log entry that was found at the start. */
+  /** The index of the last log entry at startup. */
   readonly foundTo: number;
 
   static async start(options: MemberOptions): Promise<Member> {
@@ -171,7 +168,7 @@ export class Member {
     };
   }
 
-  /** Asks another member something that only it knows. */
+  /** Asks another member for information that only it has. */
   askPeer: PeerTransport['ask'] = (...question) => this.#peers.ask(...question);
 
   step(messages: readonly Message[]): void {
@@ -240,7 +237,7 @@ export class Member {
     this.options.log.info('restored a snapshot', { index: metadata.index, rev: state.store.revision });
   }
 
-  /** Hands leadership over, because another member may still have room and can continue to write. */
+  /** Transfers leadership, because another member may still have disk space and can keep writing. */
   #diskFull(isFull: boolean): void {
     const { log, dataDir } = this.options;
     if (!isFull) return log.info('there is room on the disk again: writes are accepted', { dataDir });

@@ -15,8 +15,8 @@ const entry = (index: number, term: number): WireEntry => ({
 const hardState = { term: 4, vote: 'b', commit: 3 };
 const at = (index: number, term: number) => ({ metadata: { index, term, conf } });
 
-describe('what a member starts from', () => {
-  test('nothing on disk: the configuration of the flags and an empty log', () => {
+describe("a member's initial state", () => {
+  test('with nothing on disk, it has the configuration from the flags and an empty log', () => {
     const { initial } = initialState(undefined, undefined, first);
     assert.deepEqual(initial, {
       hardState: { term: 0, vote: undefined, commit: 0 },
@@ -26,7 +26,7 @@ describe('what a member starts from', () => {
     });
   });
 
-  test('a log that leads to the checkpoint counts from there on', () => {
+  test("if the log contains the checkpoint's entry, the entries after it are used", () => {
     const entries = [entry(3, 1), entry(4, 2), entry(5, 2)];
     const contents = { hardState, entries, snapshot: undefined, identity: null };
     const { initial, isCutOff } = initialState(contents, at(4, 2), first);
@@ -37,7 +37,7 @@ describe('what a member starts from', () => {
     assert.deepEqual(initial.hardState, { term: 4, vote: 'b', commit: 4 });
   });
 
-  test('WAL-3 entries that contradict the checkpoint, or do not reach it, are left out', () => {
+  test('WAL-3 a log that conflicts with the checkpoint or ends before it is discarded', () => {
     const contradicting = {
       hardState,
       entries: [entry(3, 1), entry(4, 1), entry(5, 1)],
@@ -52,7 +52,7 @@ describe('what a member starts from', () => {
     assert.deepEqual(initial.hardState, { term: 5, vote: undefined, commit: 9 });
   });
 
-  test('a log that was begun at the checkpoint follows it', () => {
+  test('a log that starts at the checkpoint is used', () => {
     const snapshot = { index: 9, term: 5, conf: null };
     const contents = { hardState, entries: [entry(10, 5)], snapshot, identity: null };
     const { initial } = initialState(contents, at(9, 5), first);
@@ -62,14 +62,14 @@ describe('what a member starts from', () => {
     );
   });
 
-  test('WAL-3 a log that follows a checkpoint which is not there is not started from', () => {
+  test('WAL-3 refuses to start if the checkpoint that the log follows is missing', () => {
     const snapshot = { index: 9, term: 5, conf: null };
     const contents = { hardState, entries: [entry(10, 5)], snapshot, identity: null };
     assert.throws(() => initialState(contents, at(4, 2), first), /WAL-3/);
     assert.throws(() => initialState(contents, undefined, first), /WAL-3/);
   });
 
-  test('a commit index that the log does not reach is not believed', () => {
+  test('a commit index beyond the end of the log is not trusted', () => {
     const contents = {
       hardState: { ...hardState, commit: 99 },
       entries: [entry(1, 1)],

@@ -26,7 +26,7 @@ export interface Started {
   /** Undefined if there is no checkpoint yet. */
   readonly restored: Restored | undefined;
   readonly initial: InitialState;
-  /** This member's identity, and how it began. */
+  /** This member's identity, and how it first started. */
   readonly founding: Founding;
   /** The members at the beginning of the log in `initial`. */
   readonly members: ReplicatedMembers;
@@ -43,14 +43,11 @@ export interface StartUpOptions {
   readonly log: Logger;
   /** Size of a segment of the log; default: `Wal`'s own. */
   readonly walSegmentBytes?: number;
-  /**
-   * Called if there is no data, to find out how this member begins. Default: it founds the cluster described by its flags, together with
-   * the members named there.
-   */
+  /** Called if there is no data, to determine how this member starts. By default it bootstraps the cluster that its flags describe. */
   readonly join?: () => Promise<Founding>;
   /** Deprecated: the former name of `join`. */
   readonly admit?: () => Promise<Founding>;
-  /** Continue with the present data as a cluster of one member. */
+  /** Continue with the current data as a cluster of one member. */
   readonly forceNewCluster?: boolean;
 }
 
@@ -61,18 +58,18 @@ const FULL_DISK_PAUSE_MS = 500;
 export class ForeignDataError extends Error {
   constructor(folder: string, found: string, expected: string) {
     super(
-      `${folder} holds the data of ${found}, not of ${expected}; use another --data-dir or the flags it was made with`,
+      `${folder} holds the data of ${found}, not of ${expected}; use another --data-dir or the flags that it was created with`,
     );
     this.name = 'ForeignDataError';
   }
 }
 
-/** The checkpoint from which a restored member began is missing. Without it the member would start empty. */
+/** The checkpoint from which a restored member started is missing. Without it the member would start empty. */
 export class RestoredStateMissingError extends Error {
   constructor(folder: string) {
     super(
-      `${folder} has no checkpoint that is whole, and this member was restored from a snapshot: ` +
-        'remove the data directory and restore it again, or let the member join the others anew',
+      `${folder} has no intact checkpoint, and this member was restored from a snapshot: ` +
+        'remove the data directory, and either restore it again or let the member rejoin the cluster',
     );
     this.name = 'RestoredStateMissingError';
   }
@@ -102,14 +99,14 @@ export async function startUp(options: StartUpOptions): Promise<Started> {
     ...(walSegmentBytes !== undefined && { segmentBytes: walSegmentBytes }),
   });
   requireOwn(folder, contents?.identity ?? identity, identity);
-  // Only stored now: after an earlier crash the log is still empty, and no promise depends on it.
+  // Stored only now: after a crash before this point, the log is still empty and nothing has been acknowledged.
   if (founding.hasLog !== true) await writeFounding(disk, folder, { ...founding, hasLog: true });
   const first = firstState(founding);
   const { index } = restored?.metadata ?? first.metadata;
   if (begunAfter(contents) > index) throw new CheckpointMissingError(snapFolder, begunAfter(contents));
   const { initial: found, isCutOff } = initialState(contents, restored, first.metadata);
   const initial = { ...found, hardState: withEarlierVote(found.hardState, founding) };
-  // The log ends before the checkpoint, or has other entries than it, so it starts again from the checkpoint.
+  // The log ends before the checkpoint or conflicts with it, so restart the log from the checkpoint.
   if (isCutOff) {
     await wal.append({
       snapshot: restored?.metadata ?? first.metadata,
@@ -122,7 +119,7 @@ export async function startUp(options: StartUpOptions): Promise<Started> {
   return options.forceNewCluster === true ? aloneFrom(started, log) : started;
 }
 
-/** Reads this member's identity from its data directory, or finds it out if there is none yet. */
+/** Reads this member's identity from its data directory, or determines it if there is none yet. */
 async function foundingIn(folder: string, options: StartUpOptions): Promise<Founding> {
   const { disk, cluster } = options;
   const known = await readFounding(disk, folder);
@@ -134,12 +131,12 @@ async function foundingIn(folder: string, options: StartUpOptions): Promise<Foun
     }
     return known;
   }
-  // After a crash before the founding was stored, neither of these exists.
+  // After a crash before the founding record was stored, neither of these exists.
   const hasData =
     (await disk.list(options.walDir ?? join(folder, 'wal'))).length > 0 ||
     (await disk.list(join(folder, 'snap'))).length > 0;
   const founding = hasData
-    ? // Written by a version without foundings. Its members used their flags at each start, and their logs began at 1.
+    ? // Written by a version without founding records. Its members used their flags at each start, and their logs started at 1.
       { ...foundingOf(cluster), first: NOTHING }
     : {
         ...(await ((options.join ?? options.admit)?.() ?? foundingOf(cluster))),
@@ -171,19 +168,19 @@ async function aloneFrom(started: Started, log: Logger): Promise<Started> {
     entries: added.map(entryToWire),
     hardState: hardStateToWire(hardState),
   });
-  log.warn('forced a new cluster of this member alone', { removed: added.length, index: hardState.commit });
+  log.warn('forced a new cluster with only this member', { removed: added.length, index: hardState.commit });
   return { ...started, initial: { ...initial, hardState, log: { ...initial.log, entries } } };
 }
 
-/** A folder only survives a crash if its name is durable in the folder above. */
+/** A new directory only survives a crash once its parent directory has been synced. */
 export async function makeDurableFolder(disk: Disk, path: string): Promise<void> {
   await disk.makeFolder(path);
   await disk.syncFolder(dirname(path));
 }
 
 /**
- * The state with which Raft starts. Entries after the checkpoint only count if the log is connected with it: if it has the checkpoint's own
- * entry with the same term, or was begun at the checkpoint.
+ * Raft's initial state. Entries after the checkpoint are only used if the log connects to it: the log must contain the checkpoint's entry
+ * with the same term, or start at the checkpoint.
  */
 export function initialState(
   contents: WalContents | undefined,

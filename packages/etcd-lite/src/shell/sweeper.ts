@@ -1,9 +1,9 @@
 import type { Clock, Timer } from '@kubelab/component-base';
 import type { MvccStore } from '../core/mvcc/mvcc-store.ts';
 
-/** Time for sweeping in one turn of the event loop, so that even a large compaction does not delay requests for longer. */
+/** Time for sweeping in one event loop iteration, so that even a large compaction does not delay requests for longer. */
 const TURN_MS = 2;
-/** Time to wait while a `walk()` of the store is under way (a checkpoint or a hash). */
+/** Time to wait while a `walk()` of the store is in progress (a checkpoint or a hash). */
 const BUSY_MS = 20;
 
 /** Frees the memory of compacted versions, in small steps between other work. */
@@ -19,10 +19,10 @@ export class Sweeper {
     this.#clock = clock;
   }
 
-  /** To be called when there may be something to sweep. */
+  /** Called when there may be something to sweep. */
   wake(): void {
     if (this.#isAwake) return;
-    // A snapshot may have replaced the store meanwhile.
+    // A snapshot may have replaced the store in the meantime.
     if (!this.#store().isSweepDue) return this.#release();
     this.#isAwake = true;
     setImmediate(() => this.#turn());

@@ -41,7 +41,7 @@ export class BothStores {
     for (const store of this.stores) await store.stop();
   }
 
-  /** The answers of both to one call: first etcd's, then etcd-lite's. */
+  /** The responses of both to one call: first etcd's, then etcd-lite's. */
   outcomes(call: (client: EtcdClient) => Promise<unknown>): Promise<[unknown, unknown]> {
     const [theirs, ours] = this.clients;
     return Promise.all([outcome(call(theirs)), outcome(call(ours))]);
@@ -54,7 +54,7 @@ export class BothStores {
   }
 }
 
-/** The answer as a plain object, or the error. */
+/** The response as a plain object, or the error. */
 export async function outcome(promise: Promise<unknown>): Promise<unknown> {
   try {
     return plain(await promise);

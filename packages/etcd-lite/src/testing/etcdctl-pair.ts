@@ -7,7 +7,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { endProcess, freePort, type TestStore } from '@kubelab/rpc/testing';
 import { type Target, targets } from './targets.ts';
 
-/** The output of a command, with everything replaced that differs between stores or runs. */
+/** The output of a command, with the parts that differ between stores or runs normalized. */
 export interface Said {
   readonly code: number | null;
   readonly stdout: string;
@@ -16,33 +16,41 @@ export interface Said {
 
 /** Parts of the output that may differ between two stores or runs, with their replacements. */
 const NORMALISATIONS: readonly (readonly [RegExp, string, because: string])[] = [
-  [/^\{"level":"info".*\n/gm, '', 'the client logs its progress with times, once more or once less'],
+  [/^\{"level":"info".*\n/gm, '', "the client's progress log has timestamps, and its number of lines varies"],
   [
     /^\{"level":"warn".*retrying of unary invoker failed.*context canceled.*\n/gm,
     '',
-    'the client warns of a call that an interrupt has cut off, if there was one',
+    'the client warns if an interrupt cancelled a call',
   ],
   [/"ts":("[^"]*"|[\d.]+),/g, '', 'the time of a line in its log'],
   [/"took":[\d.]+/g, '"took":…', 'a time'],
-  [/endpoint:\/\/client-[0-9a-f-]{36}/g, 'endpoint://client', 'the client names its connections by chance'],
-  [/"(cluster_id|member_id|ID|leader)":\d+/g, '"$1":…', 'an id follows from addresses and time'],
-  [/^"(\w*ID|Leader)" ?: ?\d+$/gm, '"$1" : …', 'the same as fields'],
+  [
+    /endpoint:\/\/client-[0-9a-f-]{36}/g,
+    'endpoint://client',
+    'the client gives its connections random names',
+  ],
+  [/"(cluster_id|member_id|ID|leader)":\d+/g, '"$1":…', 'ids are derived from addresses and the time'],
+  [/^"(\w*ID|Leader)" ?: ?\d+$/gm, '"$1" : …', 'the same in the fields format'],
   [/("Lease" : |"id":)[1-9]\d*/g, '$1…', 'an id of a lease'],
   [/\b[0-9a-f]{10,16}\b/g, '<id>', 'the same in hexadecimal, without leading zeroes'],
-  [/\n\ngoroutine 1[^]*/g, '', 'where in its memory the client has died'],
+  [/\n\ngoroutine 1[^]*/g, '', "memory addresses in the client's crash report"],
   [/(true|false), \d+, \d+, \d+, /g, '$1, …, ', 'term and indexes of the log'],
   [/((?:true|false) +\|)( +\d+ \|){3}/g, '$1 … |', 'the same in a table'],
   [/\b[\d.]+(ms|µs|Âµs)/g, '… ms', 'a time'],
-  [/\b(raft_term|raftIndex|raftTerm|raftAppliedIndex)":\d+/g, '$1":…', 'entries and elections, not requests'],
-  [/"(RaftTerm|RaftIndex|RaftAppliedIndex)" : \d+/g, '"$1" : …', 'the same as fields'],
+  [
+    /\b(raft_term|raftIndex|raftTerm|raftAppliedIndex)":\d+/g,
+    '$1":…',
+    'these count entries and elections, not requests',
+  ],
+  [/"(RaftTerm|RaftIndex|RaftAppliedIndex)" : \d+/g, '"$1" : …', 'the same in the fields format'],
   [/took = [^\s"]+( ms)?|"took":"[^"]*"/g, 'took …', 'a time'],
-  [/"(dbSize|dbSizeInUse)":\d+/g, '"$1":…', "bbolt's pages are not our log"],
-  [/"(DBSize|DBSizeInUse)" : \d+/g, '"$1" : …', 'the same as fields'],
-  [/\d+(\.\d+)? [kM]B\b/g, '… kB', 'the same in words'],
+  [/"(dbSize|dbSizeInUse)":\d+/g, '"$1":…', 'sizes differ, because etcd-lite does not use bbolt'],
+  [/"(DBSize|DBSizeInUse)" : \d+/g, '"$1" : …', 'the same in the fields format'],
+  [/\d+(\.\d+)? [kM]B\b/g, '… kB', 'the same in human-readable units'],
   [/\b3\.[45]\.\d+/g, '<version>', 'the version'],
   [/remaining\(\d+s\)/g, 'remaining(…)', 'a time'],
   [/"ttl":\d+/g, '"ttl":…', 'a time'],
-  [/"TTL" : \d+/g, '"TTL" : …', 'the same as fields'],
+  [/"TTL" : \d+/g, '"TTL" : …', 'the same in the fields format'],
 ];
 
 /** The width of a table's columns depends on their original content. */
@@ -193,7 +201,7 @@ export class RunningPair {
     return this.#each.every(({ output }) => text.test(output));
   }
 
-  /** Ends both by a signal and returns their outputs. */
+  /** Stops both with a signal and returns their outputs. */
   end(signal: NodeJS.Signals): Promise<[Said, Said]> {
     for (const running of this.#each) running.signal(signal);
     return inBoth(this.#each, (running) => running.end());

@@ -146,11 +146,11 @@ export class GrowingCluster {
       const voters = list.match(/started.*false/g) ?? [];
       return voters.length === names.length && list.trim().split('\n').length === names.length;
     };
-    await eventually('all vote again', isVoting, 30_000, 200);
+    await eventually('all members are voters again', isVoting, 30_000, 200);
     for (const name of names) await this.serves(name);
   }
 
-  /** The exit code of a process that is expected to end by itself. */
+  /** The exit code of a process that is expected to exit on its own. */
   ended(child: ChildProcess): Promise<number | null> {
     if (child.exitCode !== null) return Promise.resolve(child.exitCode);
     return new Promise((resolve) => child.once('exit', resolve));

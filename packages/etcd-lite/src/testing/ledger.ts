@@ -22,7 +22,7 @@ export class Ledger {
   /** Resolves when some more writes were acknowledged. */
   async goesOn(): Promise<void> {
     const before = this.count;
-    await eventually('writes go on', () => this.count > before + 20, 20_000);
+    await eventually('writes continue', () => this.count > before + 20, 20_000);
   }
 
   async stop(): Promise<void> {
@@ -35,7 +35,7 @@ export class Ledger {
     const text = await this.#cluster.etcdctl(at, 'get', '--keys-only', '--prefix', 'w');
     const found = new Set(text.split(/\n+/));
     const missing = this.#acknowledged.filter((key) => !found.has(key));
-    assert.deepEqual(missing, [], `acknowledged and gone at ${at}`);
+    assert.deepEqual(missing, [], `acknowledged writes are missing at ${at}`);
   }
 
   async #write(at: readonly string[]): Promise<void> {

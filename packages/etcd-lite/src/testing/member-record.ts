@@ -1,6 +1,6 @@
 import type { MemberRecord } from '../core/members/replicated-members.ts';
 
-/** A voter with that id, a name and a peer URL, which was never seen to start. */
+/** A voter with that id, a name and a peer URL, which has not started yet. */
 export function memberRecord(raftId: string, more: Partial<MemberRecord> = {}): MemberRecord {
   return {
     raftId,

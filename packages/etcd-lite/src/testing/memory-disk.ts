@@ -9,11 +9,10 @@ export class MemoryDisk implements Disk {
   /** If true, files cannot grow. */
   isFull = false;
   /**
-   * If true, there is not even room for writes within a file, as on file systems that copy on write. Only the first sector of a record is
-   * written.
+   * If true, even overwriting part of a file fails, as on a full copy-on-write file system. Only the first sector of a record is written.
    */
   isFullWithin = false;
-  /** Whether writes block callers that allow it. */
+  /** Whether writes complete synchronously for callers that allow it. */
   blocks = false;
 
   open(path: string, options: { create?: boolean; truncate?: boolean } = {}): Promise<DiskFile> {
@@ -44,7 +43,7 @@ export class MemoryDisk implements Disk {
     return Promise.resolve();
   }
 
-  /** A copy of the present content, as a crash would leave it. */
+  /** A copy of the current content, as a crash would leave it. */
   clone(): MemoryDisk {
     const copy = new MemoryDisk();
     for (const [path, content] of this.files) copy.files.set(path, Buffer.from(content));

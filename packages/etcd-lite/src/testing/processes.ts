@@ -27,7 +27,7 @@ export interface ProcessClusterOptions {
   readonly scheme?: 'http' | 'https';
   /** A program that takes etcd's flags, with the arguments that come before them; default: etcd-lite. */
   readonly program?: readonly [command: string, ...before: string[]];
-  /** Puts something, for example a proxy, before a URL that a member listens on, and returns the URL at which others reach it. */
+  /** Puts a proxy or similar in front of a member's listen URL, and returns the URL at which others reach it. */
   readonly front?: (url: string, name: string, side: 'client' | 'peer') => Promise<string>;
   /** Default: a folder of the cluster that is deleted at the end. */
   readonly dataDir?: (name: string) => string | undefined;
@@ -159,8 +159,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Resolves when all members follow a leader. Before that, the cluster may not survive the loss of one: a majority founds it, and a late
-   * member only takes part once the leader has admitted it.
+   * Resolves when all members follow a leader. Before that, the cluster may not survive the loss of one: a majority bootstraps it, and a
+   * late member only takes part once the leader has admitted it.
    */
   async whole(): Promise<void> {
     for (const { name, clientUrl } of this.members) {

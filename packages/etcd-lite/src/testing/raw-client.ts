@@ -31,7 +31,7 @@ export class RawClient {
     return outcomeOf(this.call(service, rpc, request, headers));
   }
 
-  /** Like `call` for a streaming RPC; returns the first answer. */
+  /** Like `call` for a streaming RPC; returns the first response. */
   exchange<Res = object>(
     service: Service,
     rpc: string,

@@ -20,7 +20,7 @@ export interface Ran {
   readonly stderr: string;
 }
 
-/** Runs the program to its end; never rejects. */
+/** Runs the program until it exits. Never rejects. */
 export async function runProgram([command, ...before]: Program, args: readonly string[]): Promise<Ran> {
   const env = { ...process.env, ETCDCTL_API: '3' };
   try {

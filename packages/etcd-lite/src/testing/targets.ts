@@ -15,7 +15,7 @@ export const targets: readonly Target[] = [
   { name: 'etcd-lite', skip: false, start: () => startStore(process.execPath, [MAIN]) },
 ];
 
-/** Whether the machine's etcd is 3.4, as Debian 12 has it. etcd-lite answers as later releases do, with other words here and there. */
+/** Whether the installed etcd is 3.4, as on Debian 12. etcd-lite follows later releases, where some messages differ. */
 export const isEtcd34 =
   isInstalled('etcd') && /Version: 3\.4\./.test(execFileSync('etcd', ['--version'], { encoding: 'utf8' }));
 

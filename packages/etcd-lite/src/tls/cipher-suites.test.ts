@@ -4,14 +4,14 @@ import { createSecureContext, getCiphers } from 'node:tls';
 import { ciphersOf } from './cipher-suites.ts';
 
 suite('cipher suites', () => {
-  test('Go’s names stand for OpenSSL’s; TLS 1.3 keeps its own', () => {
+  test("Go's names are mapped to OpenSSL's, and the TLS 1.3 suites stay enabled", () => {
     assert.equal(ciphersOf([]), undefined);
     const chosen = ciphersOf(['TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256', 'TLS_AES_128_GCM_SHA256']);
     assert.match(chosen ?? '', /^TLS_.*:ECDHE-RSA-AES128-GCM-SHA256$/);
     createSecureContext({ ciphers: chosen });
   });
 
-  test('each is one that Node knows', () => {
+  test('Node supports every listed suite', () => {
     const known = new Set(getCiphers().map((name) => name.toUpperCase()));
     const [, , , ...suites] = (
       ciphersOf([
@@ -28,7 +28,7 @@ suite('cipher suites', () => {
     );
   });
 
-  test('a name that is none is refused in etcd’s words', () => {
+  test("an unknown name is rejected with etcd's message", () => {
     assert.throws(() => ciphersOf(['AES']), { message: 'unexpected TLS cipher suite "AES"' });
     assert.throws(() => ciphersOf(['constructor']), /unexpected TLS cipher suite/);
   });

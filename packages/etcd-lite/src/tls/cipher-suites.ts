@@ -23,10 +23,7 @@ const SUITES: Readonly<Record<string, string>> = {
 /** As in Go, the suites of TLS 1.3 are always enabled and cannot be chosen. */
 const TLS_1_3 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
 
-/**
- * The value for Node's option `ciphers`; undefined for Node's default.
- * @throws Error with etcd's text for an unknown name
- */
+/** The value for Node's option `ciphers`; undefined for Node's default. @throws Error with etcd's message for an unknown name */
 export function ciphersOf(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined;
   const chosen = names.flatMap((name) => {

@@ -3,8 +3,8 @@ import type { Logger } from '@kubelab/component-base';
 
 /**
  * Returns a function that gives the content of files, and reads them again when one has changed since the last call. etcd also reads its
- * certificates for each handshake. While the files cannot be read or do not fit together (a new certificate but still the old key), the
- * previous content stays valid.
+ * certificates for each handshake. While the files cannot be read or do not match (a new certificate but still the old key), the previous
+ * content stays valid.
  */
 export function freshFiles<T>(given: readonly (string | undefined)[], read: () => T, log: Logger): () => T {
   const paths = given.filter((path) => path !== undefined);
@@ -16,9 +16,9 @@ export function freshFiles<T>(given: readonly (string | undefined)[], read: () =
     seen = now;
     try {
       last = read();
-      log.info('read new certificates', { paths });
+      log.info('reloaded certificates', { paths });
     } catch (err) {
-      log.warn('new certificates cannot be used; the old ones stay', { paths, err });
+      log.warn('new certificates are invalid, keeping the old ones', { paths, err });
     }
     return last;
   };

@@ -9,9 +9,8 @@ export interface SelfSigned {
 }
 
 /**
- * Makes a self-signed certificate for the hosts that a member listens on (`--auto-tls`), once, and keeps it in
- * `<data-dir>/fixtures/<name>`, where etcd keeps its own. It cannot be verified: it protects against eavesdropping,
- * not against impostors.
+ * Creates a self-signed certificate for a member's listen hosts (`--auto-tls`) on first use, and stores it in `<data-dir>/fixtures/<name>`,
+ * as etcd does. It cannot be verified: it protects against eavesdropping, not against impostors.
  */
 export async function selfSigned(
   dataDir: string,

@@ -6,7 +6,7 @@ import { MAIN } from '../testing/processes.ts';
 import { runTool, type Tools, toolsHelp } from './index.ts';
 
 suite('tools', () => {
-  test('the first word names the tool, the rest is its own', async () => {
+  test('the first argument selects the tool, which gets the remaining arguments', async () => {
     const seen: (readonly string[])[] = [];
     const run = (argv: readonly string[]): Promise<void> => {
       seen.push(argv);
@@ -17,12 +17,12 @@ suite('tools', () => {
     assert.deepEqual(seen, [['--fast', 'x']]);
   });
 
-  test('flags, or nothing at all, mean a member', async () => {
+  test('flags or no arguments start a member', async () => {
     assert.equal(await runTool([], {}), false);
     assert.equal(await runTool(['--name', 'mend'], { mend: { summary: '', run: () => done } }), false);
   });
 
-  test('a tool that fails sets the exit code: 2 for wrong words, 1 for the rest', async () => {
+  test('a failing tool exits with 2 for usage errors and 1 otherwise', async () => {
     const failing = (error: Error): Tools => ({ mend: { summary: '', run: () => Promise.reject(error) } });
     const before = process.exitCode;
     await runTool(['mend'], failing(new UsageError('no such flag')));
@@ -40,7 +40,7 @@ suite('tools', () => {
     assert.match(help, /\n {2}a {6}b\n {2}mend {3}mends$/);
   });
 
-  test('an unknown word ends the process with exit code 2 and a hint', () => {
+  test('an unknown argument exits with code 2 and a hint', () => {
     const { status, stderr } = spawnSync(process.execPath, [MAIN, 'serve'], { encoding: 'utf8' });
     assert.equal(status, 2);
     assert.match(stderr, /'serve' is neither a flag nor a tool \(see 'kubelab etcd-lite --help'\)/);

@@ -9,12 +9,12 @@ import { readWal } from '../wal/recovery.ts';
 import { internalRequestCodec } from '../wire.ts';
 
 /**
- * The keys and their history in the folder `member` of a data directory, without starting a member: the checkpoint, and the entries of the
- * log that are known to be committed. Unfinished checkpoints are deleted, so a member that may go on needs to be read from a copy.
+ * Reads the keys and their history from the `member` directory of a data directory, without starting a member. It uses the checkpoint and
+ * the log entries that are known to be committed. This deletes unfinished checkpoints, so use a copy if the member may still be running.
  */
 export async function readData(folder: string): Promise<MvccStore> {
   const founding = await readFounding(realDisk, folder);
-  if (founding === undefined) throw new Error("these are not the files of kubelab's store");
+  if (founding === undefined) throw new Error('this is not an etcd-lite data directory');
   const restored = await new Checkpointer(
     realDisk,
     join(folder, 'snap'),

@@ -11,10 +11,7 @@ import { type InitialCluster, restoredClusterId } from '../shell/membership/init
 import { Checkpointer } from '../shell/replication/checkpointer.ts';
 import { makeDurableFolder } from '../shell/start-up.ts';
 
-/**
- * The position from which the log of a restored member continues. It differs from that of a new cluster, so that the two cannot be
- * confused.
- */
+/** The position at which a restored member's log starts. It differs from that of a new cluster, so that the two cannot be confused. */
 const RESTORED = { index: 2, term: 1 } as const;
 
 const ALL_KEYS = { start: '', end: BEYOND_ALL_KEYS };
@@ -28,14 +25,14 @@ export interface RestoreOptions {
   /** The new cluster. All of its members must be restored from the same snapshot with the same flags. */
   readonly cluster: InitialCluster;
   readonly skipHashCheck: boolean;
-  /** Added to the store's revision; everything before is then compacted. 0 for neither. */
+  /** Added to the store's revision, after which all history is compacted. 0 disables both. */
   readonly bumpRevision: number;
 }
 
 /**
- * Makes the data directory of a member of a new cluster from a snapshot of etcd or etcd-lite, which becomes the member's first state. The
- * whole snapshot is checked before anything is written. The cluster's id is derived from the snapshot, so members that were restored from
- * another one, or from none, cannot connect.
+ * Creates the data directory for a member of a new cluster from an etcd or etcd-lite snapshot. The whole snapshot is checked before
+ * anything is written. The cluster's id is derived from the snapshot, so members that were restored from another one, or from none, cannot
+ * connect.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { disk, log, snapshot, dataDir, bumpRevision } = options;
@@ -52,7 +49,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   });
 }
 
-/** Writes the data directory of a member whose first state this is. All members of the new cluster need the same `origin`. */
+/** Writes a member's data directory with this initial state. All members of the new cluster need the same `origin`. */
 export async function writeMember(
   {
     disk,

@@ -50,7 +50,7 @@ const checkpointOn = (disk: MemoryDisk): Checkpointer =>
   new Checkpointer(disk, '/data/member/snap', CLUSTER.id, silentLogger);
 
 describe('restore', () => {
-  test('makes a checkpoint that is the first state of a cluster with these members', async () => {
+  test('writes a checkpoint with the initial state of a cluster with the given members', async () => {
     const given = options(withHash(database(500)));
     await restoreSnapshot(given);
     const { state, metadata } = must(await checkpointOn(given.disk).load());
@@ -66,7 +66,7 @@ describe('restore', () => {
     );
   });
 
-  test('CONF-8 a member that is restored again begins another incarnation, and the others know it by that', async () => {
+  test('CONF-8 restoring a member again creates a new incarnation, which the other members can detect', async () => {
     const random = seededRandom(3);
     const incarnations = await Promise.all(
       [1, 2].map(async () => {
@@ -79,7 +79,7 @@ describe('restore', () => {
     assert.ok(!incarnations.includes(undefined));
   });
 
-  test('raises the revision, and says that all before is compacted', async () => {
+  test('bumps the revision and marks all earlier revisions as compacted', async () => {
     const given = options(withHash(database(10)), { bumpRevision: 1_000_000 });
     await restoreSnapshot(given);
     const { state } = must(await checkpointOn(given.disk).load());
@@ -97,7 +97,7 @@ describe('restore', () => {
     assert.equal(must(await checkpointOn(given.disk).load()).state.store.keyCount, 10);
   });
 
-  test('a snapshot that was changed or cut off is refused, and nothing is written', async () => {
+  test('a modified or truncated snapshot is rejected, and nothing is written', async () => {
     const whole = withHash(database(500));
     const flipped = Buffer.from(whole);
     flipped[30_000] = (flipped[30_000] ?? 0) ^ 1;
@@ -109,7 +109,7 @@ describe('restore', () => {
         /snapshot\.db: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64} of the \d+ bytes/,
       ],
       ['the end', whole.subarray(0, -40), false, /missing hash .* it is cut off \(save it again\)/],
-      ['pages', whole.subarray(0, 40_960), true, /page 10 at offset 40960: the file is cut off/],
+      ['pages', whole.subarray(0, 40_960), true, /page 10 at offset 40960: the file is truncated/],
       ['all', Buffer.alloc(0), true, /page 0 .* no valid meta page: the file is too short/],
     ];
     for (const [name, bytes, skipHashCheck, message] of cases) {
@@ -121,13 +121,13 @@ describe('restore', () => {
     await assert.rejects(restoreSnapshot(missing), /open \/other\.db: no such file or directory/);
   });
 
-  test('a data directory that is not empty stays as it is', async () => {
+  test('a non-empty data directory is left unchanged', async () => {
     const given = options(withHash(database(1)));
     given.disk.files.set('/data/something', Buffer.from('x'));
     await assert.rejects(restoreSnapshot(given), /data-dir "\/data" not empty or could not be read/);
   });
 
-  test("refuses wrong words with etcd's", async () => {
+  test("rejects invalid arguments with etcd's messages", async () => {
     const cases: readonly [argv: string[], message: RegExp][] = [
       [[], /snapshot restore requires exactly one argument/],
       [['a', 'b'], /requires exactly one argument/],
@@ -154,7 +154,7 @@ describe('arguments of tools', () => {
     },
   } as const;
 
-  test('flags stand anywhere, and take the next word unless they are booleans', () => {
+  test('flags may appear anywhere, and take the next argument as their value unless they are booleans', () => {
     const cases: readonly [argv: string[], words: string[], out: string, fast: boolean][] = [
       [['file', '--out', 'a', '--fast', 'more'], ['file', 'more'], 'a', true],
       [['--fast=false', '-o', 'b', 'file'], ['file'], 'b', false],

@@ -9,13 +9,13 @@ export interface StoreOfKeys {
   readonly keys: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
   /** The keys get the revisions after this one, and all of these count as compacted. */
   readonly afterRevision: number;
-  /** As the flags `--name`, `--initial-cluster` and `--initial-cluster-token` give them. */
+  /** The values of `--name`, `--initial-cluster` and `--initial-cluster-token`. */
   readonly name: string;
   readonly initialCluster: readonly string[];
   readonly token: string;
 }
 
-/** Makes the data directory of a member of a new cluster that has these keys and no past. */
+/** Creates the data directory for a member of a new cluster that has these keys and no history. */
 export async function writeStoreOfKeys(dataDir: string, wanted: StoreOfKeys): Promise<void> {
   const versions = wanted.keys.map((each, index) => {
     const modRevision = wanted.afterRevision + index + 1;

@@ -16,7 +16,7 @@ type CallerOptions = Pick<
 /** More URLs than any member has. */
 const URLS_MAX = 16;
 
-/** The URLs at which the caller can be reached, according to itself. This member will connect to them, so invalid URLs are left out. */
+/** The URLs that the caller reports for itself. This member will connect to them, so invalid URLs are dropped. */
 function urlsIn(header: string | undefined): string[] {
   return (header ?? '').split(',').slice(0, URLS_MAX).filter(isUrl);
 }

@@ -72,8 +72,8 @@ function bag(status: What = STATUS) {
   return { batcher, clock, sent };
 }
 
-describe('what leaves at once, and what waits', () => {
-  test('a lone entry goes to those whom its commit needs; the others get several together', async () => {
+describe('message batching', () => {
+  test('a single entry is sent to the followers needed for a quorum, and the others get it later in a batch', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.send([append('b', 10), append('c', 10)]);
@@ -84,7 +84,7 @@ describe('what leaves at once, and what waits', () => {
     assert.equal(sent.length, 3);
   });
 
-  test('entries that came together go to everybody, behind what had to wait', async () => {
+  test('a batch of entries is sent to all followers, after any held messages', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.send([append('b', 10, 2), append('c', 10, 2)]);
@@ -93,7 +93,7 @@ describe('what leaves at once, and what waits', () => {
     assert.equal(sent.length, 2);
   });
 
-  test('how far the log is committed goes with the next append, which says so itself', async () => {
+  test('a held commit message is dropped when the next append carries the commit index', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([commit('b', 8), commit('c', 8)]);
     batcher.send([append('b', 9), append('c', 9)]);
@@ -102,7 +102,7 @@ describe('what leaves at once, and what waits', () => {
     assert.deepEqual(sent.slice(1), ['append c 9']);
   });
 
-  test('or alone after 5 ms', async () => {
+  test('a held commit message is sent by itself after 5 ms', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([commit('b', 8)]);
     await clock.advance(4);
@@ -111,14 +111,14 @@ describe('what leaves at once, and what waits', () => {
     assert.deepEqual(sent, ['commit b']);
   });
 
-  test('anything else leaves at once, in order with what had to wait', () => {
+  test('other messages are sent immediately, in order with held messages', () => {
     const { batcher, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.send([heartbeat('b'), heartbeat('c')]);
     assert.deepEqual(sent, ['append b 9', 'heartbeat b, append c 9, heartbeat c']);
   });
 
-  test('a member that has asked for something gets what waits, and for a second everything at once', async () => {
+  test('a member that sends a request gets its held messages, and nothing is held for it for a second', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.received([propose('c')]);
@@ -130,7 +130,7 @@ describe('what leaves at once, and what waits', () => {
     assert.equal(sent.at(-1), 'append b 11');
   });
 
-  test('under a new leader everything leaves at once for a second', async () => {
+  test('nothing is held for a second after a leader change', async () => {
     const { batcher, clock, sent } = bag();
     batcher.leads();
     batcher.send([append('b', 9), append('c', 9), commit('b', 8)]);
@@ -140,7 +140,7 @@ describe('what leaves at once, and what waits', () => {
     assert.equal(sent.length, 1);
   });
 
-  test('nothing leaves after the end', async () => {
+  test('nothing is sent after the batcher is stopped', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([commit('b', 8)]);
     batcher.stop();
@@ -149,28 +149,28 @@ describe('what leaves at once, and what waits', () => {
   });
 });
 
-describe('whom a commit needs', () => {
+describe('the followers needed for a quorum', () => {
   const five = { a: progress(9), b: progress(5), c: progress(8), d: progress(7, 'probe'), e: progress(6) };
   const cases: [string, What, string[]][] = [
-    ['of three, the one that has most', STATUS, ['b']],
+    ['with three members, the follower with the longest log', STATUS, ['b']],
     [
-      'of five, two that follow',
+      'with five members, two active followers',
       { id: 'a', conf: confOf(['a', 'b', 'c', 'd', 'e']), progress: five },
       ['c', 'e'],
     ],
     [
-      'where too few follow, everybody',
+      'all followers if too few are active',
       { ...STATUS, progress: { a: progress(9), b: progress(8, 'probe'), c: progress(0, 'snapshot') } },
       ['a', 'b', 'c'],
     ],
     ['never a learner', { ...STATUS, conf: confOf(['a', 'c'], ['b']) }, ['c']],
     [
-      'with a leader that is to leave, a quorum without it',
+      'a quorum without the leader if it is being removed',
       { ...STATUS, conf: confOf(['b', 'c']) },
       ['b', 'c'],
     ],
     [
-      'while two configurations must agree, everybody',
+      'all followers during a joint configuration',
       { ...STATUS, conf: { ...confOf(['a', 'b', 'c']), votersOutgoing: ['a', 'b'] } },
       ['a', 'b', 'c'],
     ],

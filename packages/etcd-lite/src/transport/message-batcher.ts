@@ -7,17 +7,17 @@ type Known = Pick<Status, 'id' | 'conf' | 'progress'>;
 
 /** The longest time that a message is held back. */
 const WAIT_MS = 5;
-/** For this long after a member has asked for something, and after a change of leader, messages are not held back. */
+/** For this long after a member has sent a request, and after a change of leader, messages are not held back. */
 const ASKED_MS = 1000;
 
 /**
- * Holds back messages that another member does not need at once, until another message to it leaves or a few milliseconds have passed:
- * - the commit index, since the next append contains it too;
- * - the entry of a lone write, if the other members already form a quorum. This member then gets several entries at once.
+ * Holds back messages that another member does not need immediately, until another message is sent to it or a few milliseconds have passed:
+ * - the commit index, because the next append contains it too;
+ * - the entry of a single write, if the other members already form a quorum. This member then gets several entries in one batch.
  *
- * The benefit: a client that writes one key after the other causes fewer messages and fewer disk writes. A member with clients of its own
- * (it forwards requests, or asks up to which index it may read) gets everything at once. To Raft this looks like a network with some delay:
- * nothing is lost, and each member's messages stay in order.
+ * As a result, a client that writes keys sequentially causes fewer messages and disk writes. A member with its own clients, which forwards
+ * proposals or requests read indexes, gets everything immediately. To Raft this looks like network delay: nothing is lost, and each
+ * member's messages stay in order.
  */
 export class MessageBatcher {
   readonly #peers: Pick<PeerTransport, 'send'>;
@@ -45,7 +45,7 @@ export class MessageBatcher {
     if (leaving.length > 0) this.#peers.send(leaving);
   }
 
-  /** To be called with the messages from other members. */
+  /** Called with the messages from other members. */
   received(messages: readonly Message[]): void {
     for (const { type, from } of messages) {
       if (type !== 'propose' && type !== 'read-index') continue;
@@ -55,7 +55,7 @@ export class MessageBatcher {
     }
   }
 
-  /** To be called when this member becomes the leader. */
+  /** Called when this member becomes the leader. */
   leads(): void {
     this.#ledAtMs = this.#clock.monotonic();
   }
@@ -64,7 +64,7 @@ export class MessageBatcher {
     this.#timer?.cancel();
   }
 
-  /** Returns the members to which a message has to leave now. */
+  /** Returns the members that must be sent a message now. */
   #urgentReceivers(messages: readonly Message[]): ReadonlySet<string> {
     const urgentReceivers = new Set<string>();
     const isLone = messages.every((message) => message.type !== 'append' || message.entries.length === 1);
@@ -115,8 +115,8 @@ function followedBy(held: Message[], message: Message): Message[] {
 }
 
 /**
- * The followers with which a leader commits soonest: those whose logs reach furthest, as many as a majority needs
- * beside the leader. Returns all if there are too few, or while two configurations must agree.
+ * The followers that let the leader commit soonest: those with the longest logs, as many as a majority needs besides the leader. Returns
+ * all followers if there are too few, or during a joint configuration.
  */
 export function neededForQuorum({ id, conf, progress }: Known): string[] {
   const others = conf.voters.filter((voter) => voter !== id);

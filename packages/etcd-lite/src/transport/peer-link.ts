@@ -13,12 +13,12 @@ export interface PeerLinkOptions {
   readonly tls: ClientTls | undefined;
   readonly log: Logger;
   readonly clock: Clock;
-  /** Called when a stream breaks: messages that were sent lately are probably lost. */
+  /** Called when a stream breaks, which means that recently sent messages are probably lost. */
   readonly onUnreachable: (id: string) => void;
   /** Called when another member answers that this one was removed from the cluster. */
   readonly onRemoved: () => void;
   readonly incarnations: Incarnations;
-  /** The present URLs of this member, which the other members need to answer. */
+  /** This member's current URLs, which the other members need in order to respond. */
   readonly selfUrls: () => readonly string[];
   /** Called when another member knows an earlier incarnation of this one, which had more data. */
   readonly onDataLossDetected: () => void;
@@ -33,12 +33,12 @@ export const RAFT_PROTOCOL = 'kubelab-raft';
 export const KEEPALIVE_TIME_MS = 3000;
 const RECONNECT_MIN_MS = 50;
 const RECONNECT_MAX_MS = 500;
-/** If more than this waits, the other member does not keep up. Further messages are dropped, and Raft sends again what is still needed. */
+/** If more than this is buffered, the other member is too slow. Further messages are dropped, and Raft resends what is still needed. */
 const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * This member's stream of messages to one other. When it breaks it is opened again, at the next of the member's URLs
- * (etcd's `urlPicker`). A working stream is kept even if the member's URLs have changed.
+ * This member's stream of messages to one peer. When it breaks it is opened again, at the next of the member's URLs (etcd's `urlPicker`). A
+ * working stream is kept even if the member's URLs have changed.
  */
 export class PeerLink {
   /** Round-trip times of pings, in seconds. */

@@ -15,13 +15,13 @@ export class PeerListener {
     return this.#member.promise;
   }
 
-  /** To be called when it is known that there is no data here, which other members can already be told. */
+  /** Called once it is known that this member has no data, so that other members can be told before it has started. */
   isFresh(clusterId: number): void {
     const nobody = { raftId: '', leader: '', members: [], removedMembers: [] };
     this.#fresh.resolve({ ...nobody, clusterId, isFresh: true, term: 0 });
   }
 
-  /** To be called when the member has started. */
+  /** Called when the member has started. */
   open(member: PeerServiceOptions): void {
     this.#opened = member;
     this.#member.resolve(member);

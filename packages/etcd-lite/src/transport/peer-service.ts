@@ -43,7 +43,7 @@ export function addPeerService(server: GrpcServer, peerListener: PeerListener): 
   });
 }
 
-/** Receives a complete checkpoint into this member's folder, and then hands its Raft message on. */
+/** Receives a complete checkpoint into this member's folder, and then passes its message to Raft. */
 export async function receiveSnapshot(
   chunks: AsyncIterable<SnapshotChunk>,
   temporaryName: string,
@@ -60,7 +60,7 @@ export async function receiveSnapshot(
       isWhole = chunk.isLast;
     }
     if (!isWhole || message?.type !== 'snapshot')
-      throw new RpcError(StatusCode.ABORTED, 'snapshot is not whole');
+      throw new RpcError(StatusCode.ABORTED, 'the snapshot is incomplete');
     await writer.verify();
     isGood = true;
   } finally {

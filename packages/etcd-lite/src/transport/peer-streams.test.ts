@@ -76,7 +76,7 @@ function speaker(t: TestContext, url: string, given: Partial<PeersOptions> = {})
 
 const isHeard = (peers: Peers, heard: readonly Message[]): Promise<true> =>
   eventually(
-    'it is heard',
+    'the message is received',
     () => {
       peers.send([HEARTBEAT]);
       return heard.length > 0 || undefined;
@@ -85,8 +85,8 @@ const isHeard = (peers: Peers, heard: readonly Message[]): Promise<true> =>
     20,
   );
 
-describe('a member that lives is heard', () => {
-  test('although a stream that it gave up long ago arrives after the one that it speaks on', async (t) => {
+describe('messages from a running member are received', () => {
+  test('even if a stream that it abandoned arrives after its current stream', async (t) => {
     const { url, heard, gone, streams } = await listener(t);
     const peers = speaker(t, url);
     await streams(1);
@@ -97,7 +97,7 @@ describe('a member that lives is heard', () => {
     assert.ok(gone.length <= 1);
   });
 
-  test('again after it was taken for one that has begun anew', async (t) => {
+  test('again after it was mistaken for a restarted member', async (t) => {
     const { url, heard, streams, forget } = await listener(t);
     const peers = speaker(t, url);
     await streams(1);
@@ -106,15 +106,15 @@ describe('a member that lives is heard', () => {
   });
 });
 
-describe('a member is found', () => {
+describe('connecting to a member', () => {
   const NOBODY = 'http://127.0.0.1:1';
 
-  test('at the second of its URLs, when nobody is at the first', async (t) => {
+  test('uses its second URL if nothing listens on the first', async (t) => {
     const { url, heard } = await listener(t);
     await isHeard(speaker(t, NOBODY, { peers: new Map([['b', [NOBODY, url]]]) }), heard);
   });
 
-  test('where it is said to be, as soon as that is known', async (t) => {
+  test('uses its new URL as soon as that is known', async (t) => {
     const { url, heard } = await listener(t);
     const peers = speaker(t, NOBODY);
     peers.send([HEARTBEAT]);
@@ -122,7 +122,7 @@ describe('a member is found', () => {
     await isHeard(peers, heard);
   });
 
-  test('where it was, as long as it is there', async (t) => {
+  test('keeps using its old URL while that works', async (t) => {
     const { url, heard, streams } = await listener(t);
     const peers = speaker(t, url);
     await streams(1);
@@ -134,7 +134,7 @@ describe('a member is found', () => {
   });
 });
 
-test('where a caller says that it can be answered is taken for no more than URLs', async (t) => {
+test("only valid URLs are accepted from a caller's address header", async (t) => {
   const met: (readonly string[])[] = [];
   const { url } = await listener(t, { onMet: (_raftId, urls) => met.push(urls) });
   const many = Array.from({ length: 100 }, (_, i) => `http://127.0.0.1:${1 + i}`);
@@ -145,7 +145,7 @@ test('where a caller says that it can be answered is taken for no more than URLs
   assert.ok((met[0]?.length ?? 0) <= 16);
 });
 
-test('what a member says on a stream that was forgotten is not heard', async (t) => {
+test('messages on a dropped stream are ignored', async (t) => {
   const { url, heard, streams, forget } = await listener(t);
   const peers = speaker(t, url);
   await streams(1);
@@ -155,7 +155,7 @@ test('what a member says on a stream that was forgotten is not heard', async (t)
   assert.deepEqual(heard, []);
 });
 
-test('a member that was removed is told so, whenever it happens', async (t) => {
+test('a member is told that it was removed, whenever the removal happens', async (t) => {
   let isRemoved = false;
   const { url, heard, streams } = await listener(t, { isRemoved: () => isRemoved });
   const told = Promise.withResolvers<void>();
@@ -167,7 +167,7 @@ test('a member that was removed is told so, whenever it happens', async (t) => {
   assert.deepEqual(heard, []);
 });
 
-test('a member of another cluster, or who looks for another member, is refused', async (t) => {
+test('a caller from another cluster, or one that expects another member, is rejected', async (t) => {
   const { url, heard } = await listener(t);
   const logged: unknown[] = [];
   const log: Logger = { ...silentLogger, info: (_text, fields) => logged.push(fields?.['err']) };
@@ -182,7 +182,7 @@ test('a member of another cluster, or who looks for another member, is refused',
   assert.deepEqual(heard, []);
 });
 
-test('what asks for something else, or as something else, is sent away', async (t) => {
+test('upgrade requests for another path or protocol are rejected', async (t) => {
   const { url } = await listener(t);
   for (const [path, protocol] of [
     ['/', 'kubelab-raft'],

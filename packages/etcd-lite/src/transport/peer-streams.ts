@@ -8,7 +8,7 @@ import type { PeerListener } from './peer-listener.ts';
 /** Size limit of a batch of messages. */
 const RECEIVE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Accepts the other members' streams of Raft messages. Only the newest stream of each member counts. */
+/** Accepts the other members' streams of Raft messages. Only the newest stream of each member is used. */
 export class PeerStreams {
   readonly #peerListener: PeerListener;
   readonly #streams = new Map<string, MessageSocket>();
@@ -24,7 +24,7 @@ export class PeerStreams {
   async #take(upgrade: Upgrade): Promise<void> {
     const { request } = upgrade;
     if (request.url !== RAFT_PATH || request.headers.upgrade !== RAFT_PROTOCOL) {
-      return refuseUpgrade(upgrade, 404, `there is nothing but ${RAFT_PATH} here, for ${RAFT_PROTOCOL}`);
+      return refuseUpgrade(upgrade, 404, `only ${RAFT_PATH} with the protocol ${RAFT_PROTOCOL} is supported`);
     }
     try {
       await this.#acceptStream(upgrade);
@@ -35,7 +35,7 @@ export class PeerStreams {
     }
   }
 
-  /** Throws if the stream is refused. */
+  /** Throws if the stream is rejected. */
   async #acceptStream(upgrade: Upgrade): Promise<void> {
     const options = await this.#peerListener.member;
     if (upgrade.socket.destroyed) return;

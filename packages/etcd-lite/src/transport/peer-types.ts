@@ -10,7 +10,7 @@ import type {
 import type { Message } from 'raft-consensus';
 import type { ClusterDescription, JoinRequest, JoinResponse } from '../wire.ts';
 
-/** The incarnations of the members (`MemberRecord.incarnation`); an empty text if one is not known. */
+/** The incarnations of the members (`MemberRecord.incarnation`); an empty string if one is not known. */
 export interface Incarnations {
   readonly own: string;
   readonly of: (raftId: string) => string;
@@ -34,7 +34,7 @@ export interface PeerServiceOptions {
   readonly onDataLossDetected: () => void;
   /** Reports the URLs at which the caller can be reached. */
   readonly onMet: (raftId: string, urls: readonly string[]) => void;
-  /** Called once with a function that ignores a member's messages until it opens a new stream. */
+  /** Called once, with a function that makes this member ignore a peer's messages until the peer opens a new stream. */
   readonly onStreams: (forget: (raftId: string) => void) => void;
   readonly disk: Disk;
   readonly snapshotFolder: string;

@@ -56,7 +56,7 @@ function sender(port: number, disk: Disk) {
 }
 
 describe('sending a snapshot', () => {
-  test('to a member that is gone meanwhile fails, and nothing else does', async (t) => {
+  test('fails without other effects if the receiver has gone away', async (t) => {
     const nobody = createServer().listen(0, '127.0.0.1');
     await once(nobody, 'listening');
     const { port } = nobody.address() as AddressInfo;
@@ -71,7 +71,7 @@ describe('sending a snapshot', () => {
     assert.deepEqual(outcomes, [false]);
   });
 
-  test('that cannot be read here is given up at the other end too', async (t) => {
+  test('is cancelled at the receiver too if the file cannot be read', async (t) => {
     const server = new GrpcServer();
     t.after(() => server.stop(0));
     const begun = Promise.withResolvers<void>();
@@ -104,7 +104,7 @@ describe('sending a snapshot', () => {
 });
 
 describe('receiving a snapshot', () => {
-  test('that is damaged leaves nothing behind', async () => {
+  test('leaves no files behind if the snapshot is damaged', async () => {
     const disk = new MemoryDisk();
     async function* chunks(): AsyncGenerator<SnapshotChunk> {
       const message = raftMessageCodec.decode(raftMessageCodec.encode(messageToWire(MESSAGE)));

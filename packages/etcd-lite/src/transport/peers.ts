@@ -81,7 +81,7 @@ export class Peers implements PeerTransport {
     return link.ask<T>(question, request, timeoutMs);
   }
 
-  /** The messages of one turn to one member leave in one frame, unless that would be too large. */
+  /** Sends each member's messages in one frame, unless that would be too large. */
   send(messages: readonly Message[]): void {
     const batches = new Map<string, { wires: Init<WireMessage>[]; bytes: number }>();
     const flush = (to: string): void => {
@@ -114,7 +114,7 @@ export class Peers implements PeerTransport {
       const source = await this.#options.newestSnapshot();
       const link = this.#links.get(to);
       if (source === undefined || link === undefined)
-        throw new Error('nothing to send, or nobody to send it to');
+        throw new Error('no snapshot to send, or no connection to the member');
       log.info('sending a snapshot', { peer: to, index: source.metadata.index });
       // The checkpoint on disk is sent, so the message gets its metadata.
       const wire = messageToWire({ ...message, snapshot: { metadata: source.metadata } });
@@ -132,7 +132,7 @@ export class Peers implements PeerTransport {
     try {
       stream = await link.snapshotStream();
       const acknowledged = once(stream, 'data');
-      // It may reject while the file is being read, when it is not awaited yet, or after the answer.
+      // It may reject before it is awaited, while the file is being read, or after the response.
       acknowledged.catch(() => undefined);
       stream.on('error', () => undefined);
       await write(stream, { message }, acknowledged);

@@ -31,7 +31,7 @@ function textOf(contents: unknown): string {
   return JSON.stringify(contents);
 }
 
-describe('every damage of a log of one segment is noticed', () => {
+describe('detecting damage in a single-segment log', () => {
   let disk: MemoryDisk;
   let good: Buffer;
   let truth: string;
@@ -53,7 +53,7 @@ describe('every damage of a log of one segment is noticed', () => {
     }
   }
 
-  test(`WAL-3 cut off at any of its ${SEGMENT_BYTES} bytes it is damaged`, async () => {
+  test(`WAL-3 detects truncation at any of its ${SEGMENT_BYTES} bytes`, async () => {
     for (let cut = 0; cut < SEGMENT_BYTES; cut++) {
       disk.files.set(FIRST, good.subarray(0, cut));
       assert.equal(await outcome(), 'damage', `cut at ${cut}`);
@@ -85,7 +85,7 @@ describe('every damage of a log of one segment is noticed', () => {
     );
   }
 
-  test('WAL-3 any sector in which nothing is left is damage, but for those of the last record', async () => {
+  test('WAL-3 detects any zeroed sector, except in the last record', async () => {
     const lastRecord = good.lastIndexOf(good.subarray(0, 4));
     for (let start = 0; start < SEGMENT_BYTES; start += 512) {
       const file = Buffer.from(good);
@@ -104,15 +104,15 @@ describe('every damage of a log of one segment is noticed', () => {
   });
 });
 
-describe('damage of a log of several segments', () => {
+describe('detecting damage in a multi-segment log', () => {
   const open = (disk: MemoryDisk) => readWal(disk, '/wal', SEGMENT_BYTES);
   const segmentsOf = (disk: MemoryDisk): string[] =>
     [...disk.files.keys()].filter((path) => path.endsWith('.wal')).toSorted();
 
   const cases: readonly [string, (disk: MemoryDisk, paths: readonly string[]) => unknown][] = [
-    ['one in the middle is missing', (disk, paths) => disk.files.delete(must(paths[2]))],
+    ['a middle segment is missing', (disk, paths) => disk.files.delete(must(paths[2]))],
     [
-      'two have changed places',
+      'two segments are swapped',
       (disk, paths) => {
         const [a, b] = [must(paths[1]), must(paths[2])];
         const content = must(disk.files.get(a));
@@ -121,18 +121,18 @@ describe('damage of a log of several segments', () => {
       },
     ],
     [
-      'one is there twice',
+      'a segment is duplicated',
       (disk, paths) => disk.files.set(must(paths[2]), must(disk.files.get(must(paths[1])))),
     ],
-    ['one in the middle is all zeroes', (disk, paths) => must(disk.files.get(must(paths[2]))).fill(0)],
+    ['a middle segment is all zeroes', (disk, paths) => must(disk.files.get(must(paths[2]))).fill(0)],
     [
-      'one in the middle is cut off at its end',
+      'a middle segment is truncated',
       (disk, paths) => disk.files.set(must(paths[1]), must(disk.files.get(must(paths[1]))).subarray(0, -1)),
     ],
-    ['one in the middle is empty', (disk, paths) => disk.files.set(must(paths[1]), Buffer.alloc(0))],
-    ['the last is cut off', (disk, paths) => disk.files.set(must(paths.at(-1)), Buffer.alloc(100))],
+    ['a middle segment is empty', (disk, paths) => disk.files.set(must(paths[1]), Buffer.alloc(0))],
+    ['the last segment is truncated', (disk, paths) => disk.files.set(must(paths.at(-1)), Buffer.alloc(100))],
     [
-      'one belongs to another log',
+      'a segment belongs to another log',
       (disk, paths) => {
         const content = must(disk.files.get(must(paths[1])));
         disk.files.set(must(paths[2]), Buffer.concat([content.subarray(0, 64), content.subarray(128)]));

@@ -2,7 +2,7 @@ import { frameLength } from './frame.ts';
 
 const KEPT_BYTES_MAX = 1024 * 1024;
 
-/** Memory in which frames are made one after the other. V8 would collect a new Buffer for each frame late, and the process would grow. */
+/** A reusable buffer for building frames. V8 would be slow to collect a new Buffer for each frame, and the process would grow. */
 export class FrameBuffer {
   #buffer = Buffer.alloc(0);
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { encodeFrame, frameAt } from './frame.ts';
 
-describe('a record whose header lies in two sectors', () => {
+describe('a record whose header spans two sectors', () => {
   // These lengths differ from 0 by one bit. Missing data must not look like a changed bit.
   for (const length of [64, 100, 700]) {
-    test(`WAL-3 is an unfinished write when only the second one was written (${length} bytes)`, () => {
+    test(`WAL-3 is a torn write if only the second sector was written (${length} bytes)`, () => {
       const first = encodeFrame(Buffer.alloc(488, 1), 0);
       assert.equal(first.bytes.length, 504);
       const second = encodeFrame(Buffer.alloc(length, 2), first.checksum);

@@ -81,7 +81,7 @@ export function frameAt(file: Buffer, offset: number, previous: number): FrameAt
   if (hasChangedLength(file, offset)) return { type: 'damaged', why: 'its length was changed' };
   // No record is started after an unfinished one, so data after it means damage.
   if (!isZero(file, extent, file.length))
-    return { type: 'damaged', why: 'another record was begun behind it' };
+    return { type: 'damaged', why: 'another record was started after it' };
   if (extent > file.length || hasZeroSector(file, offset, extent)) return { type: 'torn' };
   return { type: 'damaged', why: 'the checksum does not match' };
 }

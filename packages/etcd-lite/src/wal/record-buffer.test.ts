@@ -20,7 +20,7 @@ const record = fc.record({
   entries: fc.array(entry, { maxLength: 20 }),
 });
 
-test('what it writes is what the codec reads, and would have written', () => {
+test('encodes a record exactly as the protobuf codec does', () => {
   const buffer = new RecordBuffer();
   fc.assert(
     fc.property(record, fc.nat(), (given, previous) => {

@@ -13,7 +13,7 @@ import { FrameBuffer } from './frame-buffer.ts';
 /** Tags of `WalRecord.entries` and of the fields of `Entry`. */
 const TAGS = { entries: 0x1a, term: 0x08, index: 0x10, isConfChange: 0x18, data: 0x22 };
 
-/** Makes the frames of the log so that data from clients is copied only once on its way to the disk. */
+/** Builds log frames so that data from clients is copied only once on its way to the disk. */
 export class RecordBuffer {
   readonly #buffer = new FrameBuffer();
 

@@ -9,7 +9,7 @@ import { parseSegmentFile, type SegmentName, segmentFile, WalDamagedError } from
 /** The content of the log, from which the member continues. */
 export interface WalContents {
   readonly hardState: NonNullable<WalRecord['hardState']> | undefined;
-  /** Consecutive. If an index was written several times, the last write counts. */
+  /** Consecutive. If an index was written several times, the last write wins. */
   readonly entries: WireEntry[];
   /** The snapshot after which the entries begin, if the log contains one. */
   readonly snapshot: WireSnapshotMetadata | undefined;
@@ -54,8 +54,9 @@ export async function readWal(
     const path = join(folder, segmentFile(segment));
     const file = asBuffer((await disk.readFile(path)) ?? Buffer.alloc(0));
     const isLast = i === segments.length - 1;
-    if (file.length < segmentBytes) throw new WalDamagedError(path, file.length, 'the file is cut off here');
-    // The segment before the first one is deleted or not needed, so the checksum that the first record refers to is taken as valid.
+    if (file.length < segmentBytes)
+      throw new WalDamagedError(path, file.length, 'the file is truncated here');
+    // The segment before the first one is deleted or not needed, so the checksum that the first record refers to is assumed to be valid.
     checksum ??= file.length >= 12 ? file.readUInt32LE(8) : 0;
     offset = 0;
     for (;;) {

@@ -22,8 +22,8 @@ export function hex16(value: number): string {
 
 /** Advice for a member whose files are damaged. */
 export const DAMAGE_ADVICE =
-  'This member must not start from it: where a majority of the others is healthy, empty its data directory and start it ' +
-  'again, then it joins them anew; else restore a backup';
+  'This member cannot start from this data. If a majority of the other members is healthy, empty its data directory and start it ' +
+  'again so that it rejoins the cluster; otherwise restore a backup';
 
 /** The log on disk was changed, and not by a crash. Starting regardless could lose acknowledged writes. */
 export class WalDamagedError extends Error {
@@ -33,11 +33,11 @@ export class WalDamagedError extends Error {
   }
 }
 
-/** A log was begun, but all of it is missing. The member would forget what it has acknowledged and voted for since. */
+/** The member had a log, but all of it is missing. Starting would lose its acknowledgements and votes. */
 export class LogMissingError extends Error {
   constructor(folder: string) {
     super(
-      `${folder} has no write-ahead log, but this member began one; is --wal-dir the one it was started with? ${DAMAGE_ADVICE}`,
+      `${folder} has no write-ahead log, but this member had one; is --wal-dir the one it was started with? ${DAMAGE_ADVICE}`,
     );
     this.name = 'LogMissingError';
   }
@@ -47,7 +47,7 @@ export class LogMissingError extends Error {
 export class CheckpointMissingError extends Error {
   constructor(folder: string, index: number) {
     super(
-      `no whole checkpoint in ${folder} reaches entry ${index}, after which the log begins. ${DAMAGE_ADVICE}`,
+      `no intact checkpoint in ${folder} reaches entry ${index}, after which the log begins. ${DAMAGE_ADVICE}`,
     );
     this.name = 'CheckpointMissingError';
   }

@@ -49,7 +49,7 @@ test('the checksum is CRC-32C', () => {
 });
 
 describe('the write-ahead log', () => {
-  test('what was appended is there after opening again', async () => {
+  test('appended records are present after reopening', async () => {
     const disk = await written([entry(1), entry(2), entry(3)]);
     const { wal, contents } = await open(disk);
     assert.deepEqual(
@@ -75,7 +75,7 @@ describe('the write-ahead log', () => {
     );
   });
 
-  test('a snapshot record starts the log anew', async () => {
+  test('a snapshot record restarts the log', async () => {
     const disk = await written([entry(1), entry(2)]);
     const { wal } = await open(disk);
     await wal.append({ snapshot: { index: 50, term: 3, conf: null } });
@@ -85,7 +85,7 @@ describe('the write-ahead log', () => {
     assert.deepEqual([contents?.snapshot?.index, contents?.entries.map(({ index }) => index)], [50, [51]]);
   });
 
-  test('WAL-2 it goes on over any number of segments, and releases those that are not needed', async () => {
+  test('WAL-2 spans any number of segments, and deletes those that are no longer needed', async () => {
     const all = Array.from({ length: 100 }, (_, i) => entry(i + 1, 1, 200));
     const disk = await written(all);
     const segments = (await disk.list('/wal')).filter((name) => name.endsWith('.wal'));
@@ -112,7 +112,7 @@ describe('the write-ahead log', () => {
     }
   });
 
-  test('WAL-3 any changed byte of a record that others follow is damage, with file, offset and advice', async () => {
+  test('WAL-3 any changed byte in a record before the last is reported as damage, with file, offset and advice', async () => {
     const disk = await written([entry(1), entry(2), entry(3)]);
     const end = await endOfData(await written([entry(1), entry(2)]));
     for (let at = 0; at < end; at++) {
@@ -130,7 +130,7 @@ describe('the write-ahead log', () => {
     }
   });
 
-  test('WAL-3 a torn write that lacks only its first sector leaves nothing behind for later records', async () => {
+  test('WAL-3 a torn write that lacks only its first sector does not affect later records', async () => {
     const short = await endOfData(await written([entry(1)]));
     const disk = await written([entry(1), entry(2, 1, 2000)]);
     must(disk.files.get(FIRST)).fill(0, short, Math.ceil(short / 512) * 512);
@@ -143,7 +143,7 @@ describe('the write-ahead log', () => {
     }
   });
 
-  test('WAL-3 a new segment does not begin with the commit index of a record that a crash may take', async () => {
+  test('WAL-3 a new segment does not start with the commit index of a record that a crash could lose', async () => {
     const disk = await written([entry(1), entry(2)]);
     const { wal } = await open(disk);
     await wal.append({ hardState: { term: 1, vote: 'b', commit: 1 } });
@@ -184,7 +184,7 @@ describe('the write-ahead log', () => {
     await assert.rejects(open(disk), { name: 'WalDamagedError' });
   });
 
-  test('a spare segment that could not be made fails the append that needs it, and none before', async () => {
+  test('a failure to create the spare segment only fails the append that needs it', async () => {
     const disk = new MemoryDisk();
     const { wal } = await open(disk);
     const openFile = disk.open.bind(disk);
@@ -194,7 +194,7 @@ describe('the write-ahead log', () => {
     await assert.rejects(must(wal.append({ entries: [entry(7, 1, 1000)] })), /ENOSPC/);
   });
 
-  test('WAL-1 on a full disk a record waits for room, and is then written as a whole', async () => {
+  test('WAL-1 on a full disk, a record waits for space and is then rewritten completely', async () => {
     const disk = await written([entry(1)]);
     const pauses: (() => void)[] = [];
     const pauseWhileFull = (): Promise<void> => new Promise((resolve) => pauses.push(resolve));
@@ -208,7 +208,7 @@ describe('the write-ahead log', () => {
     for (let tries = 0; tries < 3; tries++) {
       await eventually('another pause', () => pauses.length > tries);
       assert.ok(wal.isFull && wal.isWaiting && !isDone);
-      assert.deepEqual(await indexes(disk.clone()), [1], 'a crash now cuts the begun record off');
+      assert.deepEqual(await indexes(disk.clone()), [1], 'a crash at this point discards the partial record');
       if (tries === 2) disk.isFull = false;
       must(pauses[tries])();
     }
@@ -224,7 +224,7 @@ describe('the write-ahead log', () => {
     await assert.rejects(must(wal.append({ entries: [entry(2)] })), { message: 'EIO' });
   });
 
-  test('WAL-1 an append that may block is durable when it returns, or fails at once', async () => {
+  test('WAL-1 a blocking append is durable when it returns, or throws immediately', async () => {
     const disk = await written([entry(1)]);
     const { wal } = await open(disk);
     disk.blocks = true;

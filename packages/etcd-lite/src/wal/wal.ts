@@ -28,10 +28,10 @@ export interface WalOptions {
  * Invariants
  *   WAL-1  when `append` has returned nothing or has resolved, its record is durable
  *   WAL-2  a record is started only when the one before it has been written
- *   WAL-3  a crash loses at most the record under way; anything else that is missing or changed is noticed
+ *   WAL-3  a crash loses at most the record being written; anything else that is missing or changed is detected
  *
  * A segment has its full size from the start, and the next one is created when it is half full. If there is no room for the next one,
- * `isFull` becomes true while half a segment is still free. That is enough to refuse clients' writes and continue with everything else. A
+ * `isFull` becomes true while half a segment is still free. That is enough to reject clients' writes and continue with everything else. A
  * record for which there is no room waits (`isWaiting`), and is then written again from the beginning.
  */
 export class Wal {
@@ -96,7 +96,7 @@ export class Wal {
     return this.#segments.length * this.#segmentBytes;
   }
 
-  /** Reads the entries after an index from the disk again, for people who look into the past. May throw while the log is written. */
+  /** Rereads the entries after an index from disk, for debugging views. May throw if the log is being written. */
   async read(after: number): Promise<WalContents['entries']> {
     const found = await readWal(this.#options.disk, this.#options.folder, this.#segmentBytes, after);
     return found?.contents.entries ?? [];
@@ -135,8 +135,8 @@ export class Wal {
   }
 
   /**
-   * The hard state is only stored here now. If a segment was begun for this record, its first record must not contain a hard state that
-   * depends on the entries of this one.
+   * Update the hard state only now. If this record started a new segment, that segment's first record must not contain a hard state that
+   * depends on this record's entries.
    */
   #appended({ hardState, entries, snapshot }: Init<WalRecord>): undefined {
     if (hardState !== undefined && hardState !== null) {
@@ -182,7 +182,7 @@ export class Wal {
     return this.#file.writeSynced(at, bytes, mayBlock);
   }
 
-  /** Writes the whole record again as soon as there is room; the first attempt does not count. */
+  /** Rewrites the whole record as soon as there is space, ignoring the first attempt. */
   async #rewrite(at: number, bytes: Uint8Array, error: unknown): Promise<void> {
     if (!isDiskFull(error)) throw error;
     await this.#waitingForRoom(() => this.#withRoom(async () => this.#writeAt(at, bytes, false)));
@@ -218,7 +218,7 @@ export class Wal {
     this.onFull(isFull);
   }
 
-  /** Continues in a new segment, whose first record has the member's identity and the present hard state. */
+  /** Continues in a new segment, whose first record has the member's identity and the current hard state. */
   async #rotate(firstIndex: number): Promise<void> {
     const { disk, folder } = this.#options;
     await this.#file.sync();
@@ -259,7 +259,7 @@ export class Wal {
     });
   }
 
-  /** Overwrites the tail with zeroes instead of cutting it off, because a segment always keeps its full size. */
+  /** Overwrites the tail with zeroes instead of truncating it, because a segment always keeps its full size. */
   async #clearTail(): Promise<void> {
     await this.#file.write(this.#offset, Buffer.alloc((await this.#file.size()) - this.#offset));
     await this.#file.sync();

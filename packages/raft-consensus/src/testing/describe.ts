@@ -1,7 +1,4 @@
-/**
- * One line of text for each thing that happens: the language of the scripts' traces and of a failed
- * simulation's last words.
- */
+/** Formats each event as one line of text, for the scripts' traces and the output of a failed simulation. */
 import {
   type ConfChange,
   type ConfState,
@@ -17,7 +14,7 @@ export function describeEntry({ index, term, type, data }: Entry): string {
   return `${index}/${term}${text === '' ? '' : ` ${text}`}`;
 }
 
-/** `+` makes a voter, `~` a learner, `-` removes; as the scripts write it. */
+/** Uses the scripts' notation: `+` adds a voter, `~` adds a learner, and `-` removes a member. */
 export function describeChange({ steps, transition }: ConfChange): string {
   if (steps.length === 0) return 'leave joint';
   const signs = { 'add-voter': '+', 'add-learner': '~', remove: '-' };

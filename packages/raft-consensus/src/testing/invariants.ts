@@ -1,6 +1,6 @@
 /**
- * Raft's promises over a whole cluster (Raft §5, figure 3), checked against everything that was ever written or applied anywhere, in this
- * run of a member or an earlier one.
+ * Checks Raft's safety properties (Raft §5, figure 3) across the whole cluster, against everything that any member has ever written or
+ * applied, including before restarts.
  */
 import { assert } from '../assert.ts';
 import type { Entry, NodeId, Ready, Status } from '../index.ts';
@@ -15,7 +15,7 @@ interface Watched {
 
 export class Invariants {
   readonly #leaderOf = new Map<number, NodeId>();
-  /** By `index/term`: what the entry says, and the term before it. */
+  /** The content of each entry and the term of its predecessor, keyed by `index/term`. */
   readonly #known = new Map<string, { text: string; prevTerm: number }>();
   /**
    * All entries that any state machine has applied, by index. They were committed in `byTerm` or earlier, which is the term of the member
@@ -26,7 +26,7 @@ export class Invariants {
   readonly #readFloors = new Map<string, number>();
   appliedMax = 0;
 
-  /** After anything that happened to a member. */
+  /** Called after every event on a member. */
   check(member: Member): void {
     if (!member.isUp) return;
     const status = member.raft.status();
@@ -38,7 +38,7 @@ export class Invariants {
     assert(status.uncommittedBytes >= 0, 'RAFT-13', 'uncommitted bytes below zero');
   }
 
-  /** A Ready was handed out: its entries are now the member's log. */
+  /** Records the entries of a Ready as part of the member's log. */
   checkTaken(member: Member, ready: Ready): void {
     const log = this.#watched.get(member.id)?.log ?? new Map<number, Entry>();
     if (ready.snapshot !== undefined) log.clear();
@@ -70,11 +70,11 @@ export class Invariants {
         'RAFT-15',
         `${member.id} applied ${entry.index}/${entry.term} ${text}, another ${other.term} ${other.text}`,
       );
-      break; // what lies before was checked when it was applied
+      break; // earlier entries were checked when they were applied
     }
   }
 
-  /** A read begins: it must see everything that any member has applied by now. */
+  /** Records the start of a read, which must see everything that any member has applied by now. */
   readAsked(context: string): void {
     this.#readFloors.set(context, this.appliedMax);
   }
@@ -106,7 +106,8 @@ export class Invariants {
       `${now.id} changed its vote in term ${now.term}`,
     );
     const isStillLeader = before.role === 'leader' && now.role === 'leader' && before.term === now.term;
-    if (isStillLeader) assert(now.lastIndex >= before.lastIndex, 'RAFT-3', `leader ${now.id} cut its log`);
+    if (isStillLeader)
+      assert(now.lastIndex >= before.lastIndex, 'RAFT-3', `leader ${now.id} truncated its log`);
   }
 
   /** Election safety and leader completeness. */
@@ -132,7 +133,7 @@ export class Invariants {
     }
   }
 
-  /** Leader completeness from the other side: the leader of a later term has every entry that turns out to be committed. */
+  /** The converse check for leader completeness: when an entry is committed, the leaders of all later terms must have it. */
   #checkLeadersHave(entry: Entry, byTerm: number): void {
     for (const { status, log } of this.#watched.values()) {
       if (status.role !== 'leader' || status.term <= byTerm || entry.index < status.firstIndex) continue;

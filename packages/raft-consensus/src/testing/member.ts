@@ -1,7 +1,6 @@
 /**
- * A whole member in memory: the core, a disk that forgets what was not written, and a state machine that remembers what it applied. It is
- * also the smallest driver there is: take → persist → apply, each a step of its own, so that tests can put crashes and other members' steps
- * in between.
+ * A complete in-memory member: the core, a disk that loses unfinished writes, and a state machine that records what it applied. It is also
+ * a minimal driver. Take, persist and apply are separate steps, so that tests can insert crashes and other members' steps between them.
  */
 import { assert } from '../assert.ts';
 import {
@@ -40,10 +39,10 @@ export class Member {
   readonly #disk: Disk;
   raft: Raft;
   isUp = true;
-  /** The state machine: all it ever applied, in order. */
+  /** The state machine: all applied entries, in order. */
   history: Entry[] = [];
   conf: ConfState;
-  /** Reads answered since the last look. */
+  /** Reads that were answered since the test last checked. */
   reads: { index: number; context: string }[] = [];
   #taken: Ready[] = [];
   #written: Ready[] = [];
@@ -81,7 +80,7 @@ export class Member {
     return this.#written.length > 0;
   }
 
-  /** Step 1 of a driver: what may leave at once does. */
+  /** Step 1 of a driver: returns the messages that may be sent immediately. */
   take(): { ready: Ready; messages: Message[] } | undefined {
     const ready = this.raft.ready();
     if (ready === undefined) return undefined;
@@ -89,7 +88,7 @@ export class Member {
     return { ready, messages: ready.messages.map((message) => this.#withState(message)) };
   }
 
-  /** Steps 2 and 3: the oldest Ready goes to disk, then its promises leave. */
+  /** Steps 2 and 3: writes the oldest Ready, and returns the messages that were waiting for the write. */
   persist(): readonly Message[] {
     const ready = this.#taken.shift();
     if (ready === undefined) return [];
@@ -99,7 +98,7 @@ export class Member {
     return ready.messagesAfterWrite;
   }
 
-  /** Steps 4 and 5: the oldest written Ready goes to the state machine. */
+  /** Steps 4 and 5: applies the oldest written Ready. */
   apply(): Ready | undefined {
     const ready = this.#written.shift();
     if (ready === undefined) return undefined;
@@ -127,10 +126,7 @@ export class Member {
     this.raft.compact(index);
   }
 
-  /**
-   * Everything not on disk is gone. Of a write under way, the first `tornEntries` entries made it, the hard
-   * state did not.
-   */
+  /** Discards everything that is not on disk. A write in progress keeps its first `tornEntries` entries, but not its hard state. */
   crash(tornEntries = 0): void {
     const torn = this.#taken[0];
     if (torn !== undefined && torn.snapshot === undefined) this.#store(torn.entries.slice(0, tornEntries));
@@ -147,7 +143,7 @@ export class Member {
     this.raft = this.#boot();
   }
 
-  /** A snapshot of the present state. */
+  /** A snapshot of the current state. */
   snapshot(): Snapshot {
     const metadata = { index: this.applied, term: this.history.at(-1)?.term ?? 0, conf: this.conf };
     return { metadata, data: encodeHistory(this.history) };

@@ -1,14 +1,13 @@
 /**
- * The commands of the interaction scripts. Nodes are numbered from 1; a range or list (`1,3`) stands for several.
+ * The commands of the interaction scripts. Nodes are numbered from 1, and a range or list (`1,3`) selects several.
  *
- *   add-nodes 3 [learners=3] [election-ticks=3] members that know each other from the start; any RaftConfig
- *                                 name in kebab-case is an option
- *   add-node 4 voters=1,2,3 one more, that knows who is there
- *   elect 1 campaign and stabilize, showing only where it ends
+ *   add-nodes 3 [learners=3] [election-ticks=3]   create the initial members; options are RaftConfig names in kebab-case
+ *   add-node 4 voters=1,2,3                       create another member that knows the current voters
+ *   elect 1                                       campaign and stabilize, and show only the result
+ *   tick 1 [count]                                election timeouts are fixed at election-ticks + node number - 1
+ *   take 1 · write 1 · apply 1                    the three steps of handling a Ready; `ready 1` does all three
  *   campaign 1 · propose 1 text
  *   propose-conf 1 +4 ~5 -2 [auto|joint-implicit|joint-explicit] · propose-conf 1 leave
- *   tick 1 [count] election timeouts are fixed: election-ticks + number - 1
- *   take 1 · write 1 · apply 1 the three parts of a Ready's handling; `ready 1` does all three
  *   deliver 2 [from=1] [type=append] · drop 2 [from=…] [type=…] · stabilize [1,2]
  *   compact 1 index · send-snapshot 1 to=3 · report-snapshot 1 of=3 ok|lost · report-unreachable 1 of=2
  *   transfer-leadership 1 to=2 · forget-leader 2 · read-index 1 context
@@ -38,7 +37,7 @@ export class ScriptCluster {
   #wire: Message[] = [];
   #settings: Partial<RaftConfig> = {};
 
-  /** The trace of one command. Errors are part of it. */
+  /** Runs one command and returns its trace, including any error. */
   run(line: string): string[] {
     const [name = '', ...rest] = line.split(' ').filter((word) => word !== '');
     const words = rest.filter((word) => !word.includes('='));

@@ -1,6 +1,6 @@
 /**
  * Interaction scripts: a text file of commands, each followed by `----` and the trace it must produce, closed by an empty line. Lines that
- * begin with # are comments. `UPDATE=1` writes the traces anew; review the difference.
+ * begin with # are comments. `UPDATE=1` re-records the traces; review the diff.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ScriptCluster } from './script-cluster.ts';

@@ -1,8 +1,7 @@
 /**
- * A cluster in a bad network, played from a seed: loss, duplication, reordering, delay, partitions, crashes
- * that forget what was not written and may tear what was being written, compaction, snapshots, reads,
- * transfers, membership changes. Every event is followed by the invariants. Then the network heals, and the
- * cluster must agree and go on.
+ * Simulates a cluster on a faulty network from a seed, with message loss, duplication, reordering and delay, partitions, crashes with lost
+ * and torn writes, compaction, snapshots, reads, leadership transfers and membership changes. The invariants are checked after every event.
+ * Finally the network heals, and the cluster must converge and make progress.
  */
 import { assert } from '../assert.ts';
 import { type ConfChangeStep, confChange, confOf, isJoint, leaveJoint, type Message } from '../index.ts';
@@ -92,7 +91,7 @@ export class Simulation {
     else this.#reportAnything(member);
   }
 
-  /** Makes a random request of a client or operator. */
+  /** Makes a random client or operator request. */
   #request(member: Member): void {
     const random = this.#random;
     const { raft } = member;
@@ -201,12 +200,12 @@ export class Simulation {
   }
 
   #partition(): void {
-    const sides = Math.max(0, this.#random.int(4) - 1); // half of the time the network is whole again
+    const sides = Math.max(0, this.#random.int(4) - 1); // heal the network half of the time
     this.#side = new Map(MEMBERS.map((id) => [id, this.#random.int(sides + 1)]));
     this.#say(`partition ${MEMBERS.map((id) => this.#side.get(id)).join('')}`);
   }
 
-  /** Liveness: in a healthy network all members end with the same history, and new proposals pass. */
+  /** Liveness: in a healthy network all members end with the same history, and new proposals are committed. */
   #heal(): void {
     this.#say('heal');
     this.#isHealed = true;

@@ -1,4 +1,4 @@
-/** One core under test, the others played by the test: it steps messages in and looks at what comes out. */
+/** One real core under test. The test plays the other members: it steps messages in and inspects the output. */
 import {
   confOf,
   type ConfState,
@@ -44,7 +44,7 @@ export class SingleMember {
     for (let i = 0; i < count; i++) this.raft.tick();
   }
 
-  /** Handles all there is to handle; what it sent in the course. */
+  /** Handles all pending work and returns the messages that were sent. */
   settle(): Message[] {
     const sent: Message[] = [];
     for (let ready = this.raft.ready(); ready !== undefined; ready = this.raft.ready()) {
@@ -54,12 +54,12 @@ export class SingleMember {
     return sent;
   }
 
-  /** Those of one type only. */
+  /** Like `settle`, but returns only messages of one type. */
   sent<T extends MessageType>(type: T): Extract<Message, { type: T }>[] {
     return this.settle().filter((message): message is Extract<Message, { type: T }> => message.type === type);
   }
 
-  /** Elected by the given others, its first entry not yet acknowledged by anyone else. */
+  /** Makes this member the leader with the votes of `by`. No other member has acknowledged its first entry yet. */
   elected(by: readonly string[] = ['2']): this {
     this.raft.campaign();
     this.settle();

@@ -1,6 +1,6 @@
 import type { WithHeader } from './messages.ts';
 
-/** The messages of etcd's Auth service and of `authpb`, as the codecs give them. */
+/** The messages of etcd's Auth service and of `authpb`, as the codecs decode them. */
 export const PermissionType = { READ: 0, WRITE: 1, READWRITE: 2 } as const;
 
 /** Permission for one key, or for `key <= k < rangeEnd`. A `rangeEnd` of one zero byte means all keys from `key` on. */
@@ -12,7 +12,7 @@ export interface Permission {
 export interface UserAddOptions {
   readonly noPassword: boolean;
 }
-/** `authpb.User`: name and bcrypt hash are text as bytes. */
+/** `authpb.User`. The name and the bcrypt hash are text, stored as bytes. */
 export interface AuthUser {
   readonly name: Uint8Array;
   readonly password: Uint8Array;

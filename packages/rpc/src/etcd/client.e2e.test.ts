@@ -20,13 +20,13 @@ after(async () => {
   await store.stop();
 });
 
-test('a write never sent to a dead endpoint is sent to the next', async () => {
+test('a write that was never sent to a dead endpoint is retried on the next one', async () => {
   await client.put({ key: bytesOf('first'), value: bytesOf('1') });
   const { kvs } = await client.range({ key: bytesOf('first') });
   assert.equal(textOf(kvs[0]?.value ?? bytesOf('')), '1');
 });
 
-test('create by a transaction succeeds once and then gives the present value', async () => {
+test('a create transaction succeeds once, and then returns the current value', async () => {
   const key = bytesOf('/registry/pods/default/web');
   const create = (value: string) =>
     client.txn({
@@ -40,7 +40,7 @@ test('create by a transaction succeeds once and then gives the present value', a
   assert.equal(textOf(second.responses[0]?.responseRange?.kvs[0]?.value ?? bytesOf('')), 'a');
 });
 
-test('a watch gives each change once, in order, with the previous value', async () => {
+test('a watch delivers each change once, in order, with the previous value', async () => {
   const prefix = bytesOf('w/');
   const events: Event[] = [];
   let createdAt = 0;
@@ -68,7 +68,7 @@ test('a watch gives each change once, in order, with the previous value', async 
   watch.close();
 });
 
-test('a watch from a compacted revision ends with that error', async () => {
+test('a watch from a compacted revision ends with a compaction error', async () => {
   const { header } = await client.put({ key: bytesOf('c'), value: bytesOf('1') });
   await client.put({ key: bytesOf('c'), value: bytesOf('2') });
   await client.compact({ revision: header.revision + 1 });

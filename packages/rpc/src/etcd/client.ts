@@ -5,10 +5,9 @@ import type * as pb from './messages.ts';
 import { type WatchHandlers, type WatchOptions, WatchStream } from './watch.ts';
 
 /**
- * A client of any etcd v3 cluster. Requests take any part of etcd's messages. Reads are repeated on the next endpoint
- * when the server, the connection or the leader fails; writes only where it is certain that no server accepted them.
- * All methods reject with `RpcError`. A write's UNAVAILABLE, DEADLINE_EXCEEDED or CANCELLED means that its outcome is
- * unknown.
+ * A client for any etcd v3 cluster. All request fields are optional. Reads are retried on the next endpoint if the server, the connection
+ * or the leader fails. Writes are retried only if no server can have accepted them. All methods reject with `RpcError`. If a write fails
+ * with UNAVAILABLE, DEADLINE_EXCEEDED or CANCELLED, its outcome is unknown.
  */
 export class EtcdClient {
   readonly #endpoints: Endpoints;
@@ -93,7 +92,7 @@ export class EtcdClient {
     return this.#endpoints.call('Maintenance', 'Alarm', 'write', request, options);
   }
 
-  /** Each watch has a stream of its own, so that a slow one does not hold up the others. */
+  /** Each watch has its own stream, so that a slow one does not block the others. */
   watch(options: WatchOptions, handlers: WatchHandlers): WatchStream {
     return new WatchStream(this.#endpoints, options, handlers, this.#options);
   }

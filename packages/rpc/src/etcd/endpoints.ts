@@ -28,8 +28,8 @@ type CallKind = 'read' | 'write';
 
 const REQUEST_TIMEOUT_MS = 10_000;
 /**
- * Time limit of a read's first attempt, doubled with each further one: short enough to leave a member that hangs, and in the end long
- * enough for a large list.
+ * The timeout of a read's first attempt, which doubles with each retry. It starts short enough to move on from a hung member, and grows
+ * long enough for a large list.
  */
 const READ_ATTEMPT_MS = 4000;
 /** A member that has not answered any call for this long is suspect: new calls go to the next one. */
@@ -41,7 +41,7 @@ const BACKOFF_MAX_MS = 400;
 // etcd drops connections that ping more often than every 5 s.
 const KEEPALIVE = { keepaliveTimeMs: 5_500, keepaliveTimeoutMs: 2_000 };
 
-/** The members of one cluster, one of them current; moves on to the next when the current one fails. */
+/** The endpoints of one cluster. Calls use the current endpoint, and move on to the next one when it fails. */
 export class Endpoints {
   readonly #channels: readonly Channel[];
   readonly login: Login | undefined;
@@ -77,7 +77,11 @@ export class Endpoints {
   moveOnFrom(failed: Channel, why: unknown): void {
     if (this.#closed || failed !== this.current || this.#channels.length === 1) return;
     this.#current = (this.#current + 1) % this.#channels.length;
-    this.#log.info('next etcd endpoint', { from: failed.url, to: this.current.url, err: why });
+    this.#log.info('switching to the next etcd endpoint', {
+      from: failed.url,
+      to: this.current.url,
+      err: why,
+    });
   }
 
   /**
@@ -95,7 +99,7 @@ export class Endpoints {
     for (const listener of [...this.#suspectListeners]) listener(channel);
   }
 
-  /** One unary call. It is repeated until a server answers, as far as that is safe and time is left. */
+  /** Makes a unary call, and retries it as long as that is safe and there is time left. */
   call<Res>(
     service: EtcdService,
     rpc: string,
@@ -112,7 +116,7 @@ export class Endpoints {
     );
   }
 
-  /** Sends one request on a stream of its own and resolves to its one answer. Only for requests that may be repeated. */
+  /** Sends one request on a stream of its own and resolves to its one response. Only for requests that may be repeated. */
   exchange<Res>(service: EtcdService, rpc: string, request: object): Promise<Res> {
     return this.#attempts('read', {}, (channel, timeoutMs, metadata) =>
       channel.exchange<Res>(etcdServices[service], rpc, request, { metadata, timeoutMs }),
@@ -172,7 +176,7 @@ export class Endpoints {
   }
 }
 
-/** Metadata by which a member without a leader refuses at once instead of letting the call wait. */
+/** Metadata that makes a member without a leader reject the call immediately instead of letting it wait. */
 export const REQUIRE_LEADER: Metadata = { hasleader: 'true' };
 
 function attemptTimeoutMs(kind: CallKind, channel: Channel, attempt: number): number {

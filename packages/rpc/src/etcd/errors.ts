@@ -23,7 +23,7 @@ export function isLeaseNotFound(error: unknown): error is RpcError {
   return isRpcError(error) && error.details === EtcdText.leaseNotFound;
 }
 
-/** The member refused a write before it did anything with it, because its disk is full. */
+/** Whether the member rejected a write without processing it, because its disk is full. */
 export function isDiskFull(error: unknown): error is RpcError {
   return isRpcError(error) && error.details === EtcdText.diskFull;
 }
@@ -32,13 +32,13 @@ export function isDiskFull(error: unknown): error is RpcError {
 export function isRetryableRead(error: unknown): boolean {
   if (!isRpcError(error)) return false;
   if (error.code === StatusCode.UNAVAILABLE) return true;
-  // The connection broke in the middle of an answer.
+  // The connection broke in the middle of a response.
   return error.code === StatusCode.INTERNAL && error.details.includes('RST_STREAM');
 }
 
 /**
  * Whether a write may be sent again. That is safe only if no server accepted it: there was no connection, or the server says that it
- * refused before proposing. After any other failure the outcome is unknown, and only the caller can find it out.
+ * rejected the write before proposing. After any other failure the outcome is unknown, and only the caller can find it out.
  */
 export function isRetryableWrite(error: unknown): boolean {
   if (!isRpcError(error)) return false;

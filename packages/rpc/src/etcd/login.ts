@@ -10,8 +10,8 @@ export interface EtcdUser {
 
 const LOGIN_TIMEOUT_MS = 5000;
 /**
- * Errors after which a new token may help: the old one has expired or belongs to an earlier auth revision, or authentication was enabled
- * meanwhile.
+ * Errors after which a new token may help: the old one has expired or belongs to an earlier auth revision, or authentication was enabled in
+ * the meantime.
  */
 const STALE = [
   'etcdserver: invalid auth token',
@@ -50,7 +50,7 @@ export class Login {
     return token === '' ? metadata : { ...metadata, token };
   }
 
-  /** Forgets the token if a call was refused with a text that a new token may cure. Returns true if the call is worth repeating. */
+  /** Discards the token if a new one could fix this error. Returns true if the call should be retried. */
   forgetAfter(text: string): boolean {
     // Compares the end only, because a cancelled watch gives its status code before the text.
     if (!STALE.some((each) => text.endsWith(each))) return false;

@@ -1,9 +1,8 @@
 import type { Int64 } from '../wire.ts';
 
 /**
- * etcd's messages as the codecs give them: every field present, absent messages `null`, fields in camelCase.
- * Revisions, indexes, counts and sizes are safe integers; ids may be any 64-bit value (`Int64`): only compare
- * and pass them on.
+ * etcd's messages as the codecs decode them: every field is present and in camelCase, and absent messages are `null`. Revisions, indexes,
+ * counts and sizes are safe integers; ids may be any 64-bit value (`Int64`), so they can only be compared and passed on.
  */
 export type LeaseId = Int64;
 export type MemberId = Int64;
@@ -145,10 +144,10 @@ export interface HashResponse extends WithHeader {
 }
 
 export type SnapshotRequest = object;
-/** A piece of the database file; the last one is the SHA-256 of all the others. */
+/** A chunk of the database file. The last one is the SHA-256 of all the others. */
 export interface SnapshotResponse {
   readonly header: ResponseHeader | null;
-  /** Bytes still to come after this piece, without the checksum. */
+  /** Bytes still to come after this chunk, without the checksum. */
   readonly remainingBytes: number;
   readonly blob: Uint8Array;
   readonly version: string;
@@ -231,9 +230,9 @@ export interface Member {
 export interface MemberAddRequest {
   readonly peerURLs: readonly string[];
   readonly isLearner: boolean;
-  /** An extension of kubelab: the leader promotes the learner by itself. */
+  /** A kubelab extension: the leader promotes the learner automatically. */
   readonly autoPromote: boolean;
-  /** An extension of kubelab: the dead member that the new one replaces; 0 for none. */
+  /** A kubelab extension: the dead member that the new one replaces; 0 for none. */
   readonly replaces: MemberId;
 }
 export interface MemberAddResponse extends MemberListResponse {

@@ -9,19 +9,19 @@ import { etcdServices } from './services.ts';
 
 export interface WatchOptions {
   readonly key: Uint8Array;
-  /** Empty or absent: a watch of the one key. */
+  /** If empty or absent, only `key` is watched. */
   readonly rangeEnd?: Uint8Array;
-  /** The first revision wanted. 0 or absent: changes after the creation of the watch. */
+  /** The first revision to deliver. If 0 or absent, the watch starts with the changes after its creation. */
   readonly startRevision?: number;
   readonly prevKv?: boolean;
-  /** The server reports the watch's progress now and then. */
+  /** The server reports the watch's progress periodically. */
   readonly progressNotify?: boolean;
   readonly filters?: readonly number[];
 }
 
 /**
- * Called in order. Across reconnects no event comes twice and none is missing. If that cannot be kept, because the
- * needed revision was compacted, `onEnd` is called and nothing follows.
+ * Called in order. No event is duplicated or lost across reconnects. If that is impossible because a needed revision was compacted, `onEnd`
+ * is called and nothing follows.
  */
 export interface WatchHandlers {
   /** All events of one or more whole revisions; `revision` is the store's at that time. */
@@ -31,7 +31,8 @@ export interface WatchHandlers {
   /** The server has created the watch, for the first time or again after a reconnect. `revision` is the store's at that time. */
   onCreated?(revision: number): void;
   /**
-   * Called once, at the end: the revision was compacted (`isCompacted`), the server refused, or the caller closed the watch (undefined).
+   * Called once, at the end: the revision was compacted (`isCompacted`), the server rejected the request, or the caller closed the watch
+   * (undefined).
    */
   onEnd(error: RpcError | undefined): void;
 }
@@ -41,7 +42,7 @@ const BACKOFF_MAX_MS = 500;
 /** Time after which the watch is tried on another member if this one has not confirmed it. */
 const CREATE_TIMEOUT_MS = 4000;
 
-/** One watch, continued over any number of connections. */
+/** One watch, which resumes across reconnects. */
 export class WatchStream {
   readonly #endpoints: Endpoints;
   readonly #options: WatchOptions;
@@ -73,14 +74,14 @@ export class WatchStream {
     this.#channel = endpoints.current;
     const stopSuspecting = endpoints.onSuspect((channel) => {
       if (channel === this.#channel && this.#stream !== undefined) {
-        this.#retry(this.#stream, new RpcError(StatusCode.UNAVAILABLE, 'the endpoint hangs'));
+        this.#retry(this.#stream, new RpcError(StatusCode.UNAVAILABLE, 'the endpoint is not responding'));
       }
     });
     this.#unsubscribe = [stopSuspecting, endpoints.onClose(() => this.close())];
     this.#connect();
   }
 
-  /** Asks how far the watch has come. The answer comes by `onProgress`, once everything up to that revision has been delivered. */
+  /** Requests a progress notification. `onProgress` is called once everything up to that revision has been delivered. */
   requestProgress(): void {
     this.#isProgressWanted = !this.#isCreated;
     if (this.#isCreated) this.#stream?.write({ progressRequest: {} });
@@ -124,14 +125,14 @@ export class WatchStream {
       this.#timer?.cancel();
       this.#isCreated = true;
       this.#failureCount = 0;
-      // From the creation on no event may be missed, even if the connection breaks before the first one.
+      // No event after the creation may be missed, even if the connection breaks before the first one.
       if (this.#nextRevision === 0) this.#nextRevision = revision + 1;
       this.#handlers.onCreated?.(revision);
       if (this.#isProgressWanted) this.requestProgress();
     } else if (response.events.length > 0) {
       this.#deliver(response.events, revision);
     } else {
-      // A response without events is a progress notice: the watch is synced up to the header's revision.
+      // A response without events is a progress notification: the watch is synced up to the header's revision.
       this.#nextRevision = Math.max(this.#nextRevision, revision + 1);
       this.#handlers.onProgress?.(revision);
     }
@@ -164,7 +165,11 @@ export class WatchStream {
       this.#end(error);
       return;
     }
-    this.#log.debug('watch broke', { endpoint: this.#channel.url, err: error, next: this.#nextRevision });
+    this.#log.debug('watch interrupted', {
+      endpoint: this.#channel.url,
+      err: error,
+      next: this.#nextRevision,
+    });
     this.#endpoints.moveOnFrom(this.#channel, errorMessage(error));
     const pauseMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** this.#failureCount++);
     this.#timer = this.#clock.setTimer(pauseMs, () => this.#connect());
@@ -187,7 +192,7 @@ export class WatchStream {
   }
 }
 
-/** Errors that every other endpoint would answer as well. */
+/** Errors that every other endpoint would return too. */
 const FINAL_CODES = new Set<number>([
   StatusCode.UNAUTHENTICATED,
   StatusCode.PERMISSION_DENIED,

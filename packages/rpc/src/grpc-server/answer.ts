@@ -11,12 +11,12 @@ const RESPONSE_LIST = [':status', '200', 'content-type', CONTENT_TYPE];
 const WAIT_FOR_TRAILERS = { waitForTrailers: true, sendDate: false };
 const END_STREAM = { endStream: true, sendDate: false };
 
-/** The server's half of a call: messages, then the trailers with the status. */
+/** The response side of a call: messages, and then the trailers with the status. */
 export class Answer implements Sender {
   readonly #stream: ServerHttp2Stream;
   readonly #connection: Connection;
   readonly #onDrain: () => void;
-  /** Messages that leave at the end of this turn of the event loop. */
+  /** Messages to send at the end of this event loop iteration. */
   #frames: Buffer[] = [];
   #frameBytes = 0;
   #trailers: OutgoingHttpHeaders | undefined;
@@ -60,7 +60,7 @@ export class Answer implements Sender {
     this.#queue();
   }
 
-  /** Registers one listener only, even if the handler goes on writing without waiting. */
+  /** Registers one listener only, even if the handler keeps writing without waiting. */
   #awaitDrain(): void {
     if (this.#isAwaitingDrain) return;
     this.#isAwaitingDrain = true;
@@ -113,14 +113,14 @@ export class Answer implements Sender {
     this.#frames = [];
     this.#frameBytes = 0;
     if (trailers === undefined) {
-      // There may be room again, because data written before this chunk may have left while the chunk waited.
+      // There may be room again, because data written before this chunk may have been sent while the chunk waited.
       if (stream.write(chunk)) this.#onDrain();
       else this.#awaitDrain();
       return;
     }
     this.#lingerUnlessEnded();
     stream.on('wantTrailers', () => {
-      // The client may have cancelled while the last bytes were on their way.
+      // The client may have cancelled while the last bytes were being sent.
       if (!stream.destroyed && !stream.closed) stream.sendTrailers(trailers);
     });
     stream.end(chunk);

@@ -87,19 +87,19 @@ export abstract class Call<M extends Method> implements CallInfo, MessageReceive
   get signal(): AbortSignal {
     if (this.#gone === undefined) {
       this.#gone = new AbortController();
-      if (this.#isClosed) this.#gone.abort(new Error('the client is gone'));
+      if (this.#isClosed) this.#gone.abort(new Error('the client has disconnected'));
     }
     return this.#gone.signal;
   }
 
-  /** True once the client can get no answer any more. */
+  /** True once the client can no longer receive a response. */
   get isOver(): boolean {
     return this.#isClosed || this.answer.isEnded;
   }
 
-  // ---- what each kind of call does in its own way ----
+  // ---- implemented by each kind of call ----
 
-  /** Takes a message from the client. An error thrown here becomes the status of the call, and so in `halfClosed`. */
+  /** Handles a message from the client. An error thrown here or in `halfClosed` becomes the call's status. */
   abstract message(bytes: Uint8Array): void;
   /** Called when the client has half-closed the stream. */
   protected abstract halfClosed(): void;
@@ -142,7 +142,7 @@ export abstract class Call<M extends Method> implements CallInfo, MessageReceive
 
   #closed(): void {
     clearTimeout(this.#deadlineTimer);
-    if (!this.answer.isEnded) this.#cutOff(new RpcError(StatusCode.CANCELLED, 'the client is gone'));
+    if (!this.answer.isEnded) this.#cutOff(new RpcError(StatusCode.CANCELLED, 'the client has disconnected'));
     this.#isClosed = true;
     this.answer.closed();
     this.connection.callClosed();

@@ -31,8 +31,8 @@ type Serve = (
 /** Flow-control window for the uploads of all calls of a client together. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 /**
- * If a client has this many bytes of answers unread, its further calls have to wait. Calls that arrive in one turn of the event loop are
- * started together, because the size of their answers is not known yet.
+ * If a client has this many bytes of responses unread, its further calls have to wait. Calls that arrive in one event loop iteration are
+ * started together, because the size of their responses is not known yet.
  */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -44,9 +44,9 @@ export class Connection {
   readonly #pings: PingGuard;
   #callCount = 0;
   #unreadBytes = 0;
-  /** Calls that wait until the client has read some of its answers. */
+  /** Calls that wait until the client has read some of its responses. */
   #waiting: (() => void)[] = [];
-  /** Streams that were answered before the client half-closed them. `#lingeredLong` holds those of the round before. */
+  /** Streams that got their response before the client half-closed them. `#lingeredLong` holds those from the previous period. */
   #lingering = new Set<ServerHttp2Stream>();
   #lingeredLong = new Set<ServerHttp2Stream>();
   #pingTimer: NodeJS.Timeout | undefined;
@@ -68,7 +68,7 @@ export class Connection {
     });
   }
 
-  /** Runs `run` now, or once the client has read enough of its answers. */
+  /** Runs `run` now, or once the client has read enough of its responses. */
   whenRead(run: () => void): void {
     if (this.#unreadBytes <= UNREAD_BYTES_MAX) run();
     else this.#waiting.push(run);
@@ -78,24 +78,24 @@ export class Connection {
     this.#callCount++;
   }
 
-  /** To be called whenever a call has ended, for whatever reason. */
+  /** Called whenever a call has ended, for whatever reason. */
   callClosed(): void {
     this.#callCount--;
   }
 
-  /** Counts an answer that the client has not read yet. */
+  /** Counts a response that the client has not read yet. */
   unread(bytes: number): void {
     this.#unreadBytes += bytes;
   }
 
-  /** Counts an answer as read, also if the client never will because it has disconnected. */
+  /** Counts a response as read, also if the client never will because it has disconnected. */
   read(bytes: number): void {
     this.#unreadBytes -= bytes;
     if (this.#waiting.length === 0 || this.#unreadBytes > UNREAD_BYTES_MAX / 2) return;
     for (const run of this.#waiting.splice(0)) this.whenRead(run);
   }
 
-  /** To be called when messages are sent. */
+  /** Called when messages are sent. */
   sent(): void {
     this.#pings.sent();
   }
@@ -129,7 +129,7 @@ export class Connection {
     });
   }
 
-  /** Tells the client by GOAWAY to connect elsewhere, and closes the connection when the present calls have ended. */
+  /** Sends GOAWAY, and closes the connection once the active calls have ended. */
   close(): void {
     this.#session.close();
   }

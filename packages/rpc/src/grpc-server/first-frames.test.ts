@@ -59,7 +59,7 @@ function read(verdict: Verdict): Buffer {
 }
 
 describe('the first frames of a connection', () => {
-  test('a server that is named by its URL is named by something that nghttp2 takes', () => {
+  test('an :authority that is a URL is rewritten so that nghttp2 accepts it', () => {
     for (const [write, isHuffman] of [
       [huffman, true],
       [(text: string) => Buffer.from(text), false],
@@ -74,7 +74,7 @@ describe('the first frames of a connection', () => {
     }
   });
 
-  test('the acknowledgement may come late, and everything in pieces of one byte', () => {
+  test('the SETTINGS acknowledgement may arrive late, and the input one byte at a time', () => {
     const frames = new FirstFrames();
     const headers = goHeaders(huffman(URL_SENT), true);
     for (const byte of SETTINGS.subarray(0, -1)) assert.equal(frames.next(Buffer.of(byte)).kind, 'wait');
@@ -87,7 +87,7 @@ describe('the first frames of a connection', () => {
     );
   });
 
-  test('other names stay as they are', () => {
+  test('other :authority values are not changed', () => {
     for (const name of ['127.0.0.1:2379', 'https:1', 'http:', 'h', '']) {
       const frames = new FirstFrames();
       const headers = goHeaders(huffman(name), true);
@@ -97,7 +97,7 @@ describe('the first frames of a connection', () => {
     }
   });
 
-  test('a client that does not greet as Go does is not held up', () => {
+  test("a client that does not start like Go's is not delayed", () => {
     const window = rawFrame(FrameType.SETTINGS, 0, 0, Buffer.from([0, 4, 0, 1, 0, 0]));
     assert.deepEqual(read(new FirstFrames().next(window)), window);
     const atOnce = Buffer.concat([SETTINGS, goHeaders(huffman('127.0.0.1:2379'), true)]);
@@ -109,7 +109,7 @@ describe('the first frames of a connection', () => {
     assert.deepEqual(read(frames.next(ping)), Buffer.concat([SETTINGS, ping]));
   });
 
-  test('after a while one that is silent is handed on, one that never acknowledged is refused', () => {
+  test('after the timeout, a silent client is passed on, and one that never acknowledged the SETTINGS is rejected', () => {
     const frames = new FirstFrames();
     frames.next(SETTINGS);
     assert.deepEqual(frames.end(), { kind: 'refuse' });
@@ -117,7 +117,7 @@ describe('the first frames of a connection', () => {
     assert.deepEqual(read(frames.end()), SETTINGS);
   });
 
-  test('headers that end in the middle, or say wrong lengths, are left to nghttp2', () => {
+  test('truncated headers and wrong lengths are left to nghttp2', () => {
     for (const block of [[0x41], [0x41, 0xff], [0x44, 0x7f, 0xff, 0xff], [0x00, 0x05, 1], [0x3f, 0x80], []]) {
       const frame = rawFrame(FrameType.HEADERS, END_HEADERS, 1, Buffer.from(block));
       const atOnce = Buffer.concat([SETTINGS, frame]);

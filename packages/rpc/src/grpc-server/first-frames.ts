@@ -1,19 +1,19 @@
 /**
- * Lets in etcd's Go client before 3.5 (`etcdctl` of Debian and Ubuntu). For calls to a single member it names the
- * server by its whole URL: `:authority` is `http://10.0.0.1:2379`. Go's servers accept that, but nghttp2 resets such
- * a stream before Node sees it. So the first headers of a connection are changed before nghttp2 gets them: the two
- * slashes, which nothing here reads, become dashes. They are as long, also in Huffman's code, and allowed.
+ * A workaround for etcd's Go client before 3.5, which Debian's and Ubuntu's `etcdctl` use. For calls to a single member, it sends a whole
+ * URL as `:authority`, such as `http://10.0.0.1:2379`. Go's servers accept that, but nghttp2 resets the stream before Node sees it. So this
+ * class rewrites a connection's first headers before nghttp2 gets them, replacing the two slashes with dashes. Dashes are valid there and
+ * have the same length, also when Huffman-encoded.
  *
- * Go's gRPC sends no headers before it has the server's SETTINGS, which only nghttp2 can send. So an empty SETTINGS
- * frame is sent first, and the client's acknowledgement of it is withheld from nghttp2, which then sends its own.
- * This is done only for clients that begin with an empty SETTINGS frame and nothing after it, as Go does.
+ * Go's gRPC sends no headers until it has the server's SETTINGS, which would normally come from nghttp2. So this class sends an empty
+ * SETTINGS frame first, and hides the client's acknowledgement from nghttp2, which then sends its own. It only does this for clients that
+ * start with nothing but an empty SETTINGS frame, as Go does.
  */
 export class FirstFrames {
   /** Everything received since the preface. */
   #frames: Buffer = Buffer.alloc(0);
   #state: 'new' | 'greeted' | 'acknowledged' = 'new';
 
-  /** Decides how to go on, by the first bytes after the preface. */
+  /** Decides how to continue, based on the first bytes after the preface. */
   next(piece: Uint8Array): Verdict {
     this.#frames = Buffer.concat([this.#frames, piece]);
     if (this.#state === 'new') {
@@ -34,7 +34,7 @@ export class FirstFrames {
     return isEnough ? this.end() : { kind: 'wait' };
   }
 
-  /** Called when the time is over: decides by what has arrived. */
+  /** Called on timeout. Decides based on what has arrived. */
   end(): Verdict {
     if (this.#state === 'greeted') return { kind: 'refuse' };
     const at = offsetOf(this.#frames, isHeaders);

@@ -14,7 +14,7 @@ test('a timeout is up to eight digits and a unit', () => {
     assert.throws(() => timeoutMsOf(wrong), /malformed grpc-timeout/);
 });
 
-test('a status text survives as ASCII', () => {
+test('a status message is encoded as ASCII', () => {
   assert.equal(percentEncoded('plain text, even {this}'), 'plain text, even {this}');
   assert.equal(percentEncoded('50% ä\n'), '50%25%20%C3%A4%0A');
   fc.assert(
@@ -31,7 +31,7 @@ test('a status without text has no grpc-message', () => {
   assert.deepEqual(trailersOf({ code: 5, details: 'gone' }), { 'grpc-status': '5', 'grpc-message': 'gone' });
 });
 
-test('content types of gRPC are told from others', () => {
+test('gRPC content types are distinguished from others', () => {
   for (const yes of ['application/grpc', 'application/grpc+proto', 'application/grpc;charset=x'])
     assert.ok(isGrpc(yes), yes);
   for (const no of [undefined, '', 'application/json', 'application/grpc-web', 'text/application/grpc'])

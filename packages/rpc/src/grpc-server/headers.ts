@@ -46,5 +46,5 @@ export function percentEncoded(message: string): string {
   return encoded;
 }
 
-/** Clients refuse header blocks that are much larger. */
+/** Clients reject header blocks that are much larger. */
 const MESSAGE_LENGTH_MAX = 2048;

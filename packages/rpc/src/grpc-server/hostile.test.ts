@@ -22,7 +22,7 @@ import {
 const RANGE = '/etcdserverpb.KV/Range';
 const SETTINGS = rawFrame(FrameType.SETTINGS, 0, 0);
 
-describe('a gRPC server lives on', () => {
+describe('a gRPC server keeps serving', () => {
   const { server, events } = echoServer({ receiveBytesMax: 100_000, handshakeTimeoutMs: 2000 });
   let port: number;
   before(async () => {
@@ -45,7 +45,7 @@ describe('a gRPC server lives on', () => {
     return received;
   }
 
-  test('after garbage, and after a client that says nothing', async () => {
+  test('after garbage input, and after a client that sends nothing', async () => {
     await hangsUpOn(Buffer.from('hello, is this telnet?\r\n'));
     await hangsUpOn(Buffer.alloc(100_000, 0xff));
     await hangsUpOn(PREFACE, Buffer.alloc(1000, 0xff));
@@ -58,11 +58,11 @@ describe('a gRPC server lives on', () => {
     const bad: Record<string, Buffer> = {
       'data on stream 0': rawFrame(FrameType.DATA, 0, 0, Buffer.alloc(5)),
       'a frame larger than agreed': rawFrame(FrameType.DATA, 0, 1, Buffer.alloc(20_000)),
-      'an even stream': rawFrame(FrameType.HEADERS, END_HEADERS, 2, headers),
+      'an even stream id': rawFrame(FrameType.HEADERS, END_HEADERS, 2, headers),
       'a ping of five bytes': rawFrame(FrameType.PING, 0, 0, Buffer.alloc(5)),
       'settings of five bytes': rawFrame(FrameType.SETTINGS, 0, 0, Buffer.alloc(5)),
-      'headers that are no HPACK': rawFrame(FrameType.HEADERS, END_HEADERS, 1, Buffer.alloc(50, 0xff)),
-      'a continuation of nothing': rawFrame(FrameType.CONTINUATION, END_HEADERS, 1, headers),
+      'headers that are not valid HPACK': rawFrame(FrameType.HEADERS, END_HEADERS, 1, Buffer.alloc(50, 0xff)),
+      'a CONTINUATION without HEADERS': rawFrame(FrameType.CONTINUATION, END_HEADERS, 1, headers),
       'a window that overflows': rawFrame(FrameType.WINDOW_UPDATE, 0, 0, Buffer.of(0x7f, 255, 255, 255)),
     };
     for (const [name, frame] of Object.entries(bad)) {
@@ -71,13 +71,13 @@ describe('a gRPC server lives on', () => {
     }
   });
 
-  test('after headers without end', async () => {
+  test('after an endless header block', async () => {
     const huge = rawHeaders({ 'x-large': 'x'.repeat(16_000) });
     const flood = Array.from({ length: 50 }, () => rawFrame(FrameType.CONTINUATION, 0, 1, huge));
     await hangsUpOn(PREFACE, SETTINGS, rawFrame(FrameType.HEADERS, 0, 1, requestHeaders(RANGE)), ...flood);
   });
 
-  test('after clients that vanish in the middle of anything', async () => {
+  test('after clients disconnect at any point', async () => {
     const whole = Buffer.concat([
       PREFACE,
       SETTINGS,
@@ -93,7 +93,7 @@ describe('a gRPC server lives on', () => {
     await assertLives();
   });
 
-  test('after floods of pings and settings that nobody reads the answers of', async () => {
+  test('after floods of PING and SETTINGS frames whose responses are never read', async () => {
     for (const frame of [rawFrame(FrameType.PING, 0, 0, Buffer.alloc(8)), SETTINGS]) {
       const socket = await connectSocket(port);
       socket.pause();
@@ -131,7 +131,7 @@ describe('a gRPC server lives on', () => {
     await assertLives();
   });
 
-  test('after a few thousand frames of nonsense', async () => {
+  test('after a few thousand random frames', async () => {
     const random = seededRandom(Number(process.env.SEED ?? 1));
     const bytes = (length: number): Buffer => Buffer.from(Array.from({ length }, () => random.int(256)));
     for (let connection = 0; connection < 150; connection++) {
@@ -155,7 +155,7 @@ describe('a gRPC server lives on', () => {
     await assertLives();
   });
 
-  test('with a client that asks for much and reads nothing, and holds little for it', async () => {
+  test('with bounded memory for a client that requests a lot and reads nothing', async () => {
     events.length = 0;
     const session = await connectRaw(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: 0 } });
     const calls = Array.from({ length: 200 }, () =>
@@ -163,7 +163,7 @@ describe('a gRPC server lives on', () => {
     );
     await eventually('the first calls', () => Promise.resolve(events.length > 0));
     await new Promise((resolve) => setTimeout(resolve, 200));
-    // Only calls that came before the size of the answers was known may have been answered.
+    // Only calls that came before the size of the responses was known may have been answered.
     assert.ok(events.length <= 110, `${events.length} answers of ${STATUS_BYTES} bytes for one client`);
     await assertLives();
     session.settings({ initialWindowSize: 2 ** 20 });
@@ -172,7 +172,7 @@ describe('a gRPC server lives on', () => {
     session.destroy();
   });
 
-  test('with a message in the smallest of pieces', async () => {
+  test('with a message that arrives in tiny frames', async () => {
     const session = http2.connect(`http://127.0.0.1:${port}`);
     const body = frameOf(Buffer.concat([Buffer.from([10, 0xd0, 0x0f]), Buffer.alloc(2000, 'x')]));
     const answer = await rawCall(session, {
@@ -184,7 +184,7 @@ describe('a gRPC server lives on', () => {
   });
 });
 
-test('a client that half-closes after the answer has begun may read it slowly', async (t) => {
+test('a client that half-closes after the response has started may read it slowly', async (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] });
   const { server, events } = echoServer();
   t.after(() => server.stop(0));

@@ -14,7 +14,7 @@ export interface Identity {
 /** Read once for each connection, because sockets lose this information when they close. */
 export function identityOf(socket: Socket | TLSSocket): Identity {
   const peer = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`;
-  // Checked by its value, because an HTTP/2 session gives its socket as a proxy on which `in` does not work.
+  // Check the value, because an HTTP/2 session exposes its socket as a proxy on which `in` does not work.
   const secure = socket as Partial<TLSSocket>;
   if (secure.authorized !== true) return { peer, certificate: undefined, commonName: undefined };
   const { CN } = secure.getPeerCertificate?.().subject ?? {};

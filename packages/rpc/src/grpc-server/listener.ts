@@ -16,8 +16,8 @@ export interface ListenerOptions {
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
 /**
- * A port that takes HTTP/2 and HTTP/1.1, in plain text or over TLS. The protocol of a connection is negotiated in the TLS handshake (ALPN),
- * or recognized by its first bytes.
+ * A port that accepts HTTP/2 and HTTP/1.1, in plain text or over TLS. The protocol of a connection is negotiated in the TLS handshake
+ * (ALPN), or recognized by its first bytes.
  */
 export class Listener {
   readonly #options: ListenerOptions;
@@ -66,13 +66,13 @@ export class Listener {
     });
   }
 
-  /** Accepts no more connections. Those that were handed on stay open. */
+  /** Stops accepting connections. Existing connections stay open. */
   close(): void {
     this.#server.close();
     for (const socket of this.#silent) socket.destroy();
   }
 
-  /** Takes new certificates for the next connection, if they were replaced. */
+  /** Loads new certificates for the next connection, if they have been replaced. */
   #refresh(): void {
     const now = this.#security?.current?.();
     if (now === undefined || now === this.#last) return;
@@ -109,7 +109,7 @@ export class Listener {
     const stop = this.#hear(socket, look, () => socket.destroy());
   }
 
-  /** Hands a plain-text HTTP/2 connection on, once its first headers have been checked. `said` is what followed the preface. */
+  /** Passes a plain-text HTTP/2 connection to the server once its first headers have been checked. `said` is what followed the preface. */
   #meet(socket: net.Socket, said: Buffer): void {
     const frames = new FirstFrames();
     const act = (verdict: Verdict): void => {
@@ -125,7 +125,7 @@ export class Listener {
     act(frames.next(said));
   }
 
-  /** Gives `take` what a new client sends, until the function that is returned is called. The client has the time of a handshake. */
+  /** Passes a new client's bytes to `take` until the returned function is called. The handshake timeout applies. */
   #hear(socket: net.Socket, take: (piece: Buffer) => void, onTimeout: () => void): () => void {
     const timer = setTimeout(onTimeout, this.#options.handshakeTimeoutMs);
     const look = (): void => {

@@ -22,7 +22,7 @@ function compressed(text: string): Buffer {
   return frame;
 }
 
-test('messages come out whole and in order, however a body is cut', () => {
+test('messages are complete and in order, however the body is split', () => {
   fc.assert(
     fc.property(
       fc.array(fc.string({ unit: 'binary-ascii', maxLength: 50 }), { maxLength: 20 }),
@@ -41,13 +41,13 @@ test('messages come out whole and in order, however a body is cut', () => {
   );
 });
 
-test('what was begun and not ended is known', () => {
+test('reports an incomplete message', () => {
   const frame = frameOf(Buffer.from('hello'));
   assert.deepEqual(read([frame.subarray(0, 3)]), ['…']);
   assert.deepEqual(read([Buffer.concat([frame, frame.subarray(0, 7)])]), ['hello', '…']);
 });
 
-test('a message larger than allowed is refused by its announced length', () => {
+test('an oversized message is rejected based on its length prefix', () => {
   const announced = Buffer.from([0, 0, 0, 0x10, 0]);
   assert.throws(
     () => read([announced], 100),
@@ -57,7 +57,7 @@ test('a message larger than allowed is refused by its announced length', () => {
   );
 });
 
-test('a compressed message is inflated, if the header said how, and no further than allowed', () => {
+test('a compressed message is decompressed if the header names the encoding, up to the size limit', () => {
   assert.deepEqual(read([compressed('hello')], 100, 'gzip'), ['hello']);
   assert.throws(() => read([compressed('hello')], 100), /compressed flag set with identity/);
   assert.throws(

@@ -22,14 +22,14 @@ export interface MessageReceiver {
 }
 
 /**
- * Splits a body, which comes in pieces of any size, into its messages. Errors are gRPC statuses with the texts of grpc-go; after one, the
+ * Splits a body, which arrives in chunks of any size, into its messages. Errors are gRPC statuses with the texts of grpc-go; after one, the
  * reader cannot be used any more.
  */
 export class MessageReader {
   readonly #bytesMax: number;
   /** The value of the header `grpc-encoding`; only `gzip` is supported. */
   readonly #encoding: string | undefined;
-  /** The beginning of an incomplete message, in one buffer however small the pieces are. */
+  /** The start of an incomplete message, in a single buffer however small the chunks are. */
   #held = NOTHING;
   #heldBytes = 0;
   /** Size of the incomplete message with its prefix; 0 while the prefix is incomplete too. */
@@ -45,7 +45,7 @@ export class MessageReader {
     return this.#heldBytes > 0;
   }
 
-  /** Hands on each message that this piece completes. */
+  /** Passes each message that this chunk completes to the receiver. */
   push(piece: Buffer, receiver: MessageReceiver): void {
     let rest = piece;
     if (this.#heldBytes > 0) {
@@ -71,7 +71,7 @@ export class MessageReader {
     if (at < rest.length) this.#hold(rest.subarray(at));
   }
 
-  /** The buffer grows by doubling, so a length that is only announced takes no memory. */
+  /** The buffer grows by doubling as data arrives, so a large length prefix alone allocates nothing. */
   #hold(piece: Buffer): void {
     const bytes = this.#heldBytes + piece.length;
     if (bytes > this.#held.length) {

@@ -4,7 +4,7 @@ import { Outbox } from './outbox.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('a lone answer leaves at once; answers of a busy turn leave together at its end', async () => {
+test('a single response is sent immediately, and concurrent ones are sent together at the end of the event loop iteration', async () => {
   const outbox = new Outbox();
   const sent: string[] = [];
   const add = (name: string): void => outbox.add({ flush: () => sent.push(name) });
@@ -16,7 +16,7 @@ test('a lone answer leaves at once; answers of a busy turn leave together at its
   await turn();
   assert.deepEqual(sent, ['a', 'b', 'c']);
   add('d');
-  assert.deepEqual(sent, ['a', 'b', 'c'], 'the turn before was busy');
+  assert.deepEqual(sent, ['a', 'b', 'c'], 'the previous iteration was busy');
   await turn();
   assert.deepEqual(sent, ['a', 'b', 'c', 'd']);
   add('e');

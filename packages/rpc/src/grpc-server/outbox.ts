@@ -1,19 +1,19 @@
 import { Traffic } from '@kubelab/component-base';
 
 export interface Sender {
-  /** Writes everything that waits to the connection. */
+  /** Writes all pending data to the connection. */
   flush(): void;
 }
 
 /**
- * Sends all answers of one turn of the event loop together, after everything that arrived has been read. Connections then write once for
- * many answers, and clients are woken once. A lone answer is sent at once.
+ * Sends all responses of one event loop iteration together, after all input has been read. Each connection then writes once for many
+ * responses, and its client is woken once. A single response is sent immediately.
  */
 export class Outbox {
   readonly #traffic = new Traffic();
   #senders: Sender[] = [];
 
-  /** To be called once per sender and turn. */
+  /** Called once per sender and turn. */
   add(sender: Sender): void {
     if (this.#traffic.isFirstOfFew()) {
       sender.flush();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PingGuard } from './ping-guard.ts';
 
-test('a client may ping as often as agreed, and is forgiven twice', () => {
+test('pings at the permitted rate are accepted, and two early pings are tolerated', () => {
   const guard = new PingGuard(5000);
   for (let i = 0; i < 10; i++) assert.equal(guard.pinged(i * 5000, true), false);
   assert.equal(guard.pinged(45_100, true), false);
@@ -10,7 +10,7 @@ test('a client may ping as often as agreed, and is forgiven twice', () => {
   assert.equal(guard.pinged(45_300, true), true);
 });
 
-test('an answer in between begins the count anew', () => {
+test('sending a message resets the count of early pings', () => {
   const guard = new PingGuard(5000);
   for (let i = 0; i < 10; i++) {
     assert.equal(guard.pinged(i * 100, true), false);
@@ -18,7 +18,7 @@ test('an answer in between begins the count anew', () => {
   }
 });
 
-test('a client without calls has little reason to ping', () => {
+test('a client without active calls may ping only rarely', () => {
   const guard = new PingGuard(5000);
   assert.deepEqual(
     [0, 10_000, 20_000, 30_000].map((ms) => guard.pinged(ms, false)),
@@ -26,7 +26,7 @@ test('a client without calls has little reason to ping', () => {
   );
 });
 
-test('where nothing is agreed, anything goes', () => {
+test('without a minimum interval, all pings are accepted', () => {
   const guard = new PingGuard(0);
   for (let i = 0; i < 10; i++) assert.equal(guard.pinged(i, false), false);
 });

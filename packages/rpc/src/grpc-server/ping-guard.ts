@@ -18,7 +18,7 @@ export class PingGuard {
     this.#minMs = minMs;
   }
 
-  /** To be called when the server sends a message. */
+  /** Called when the server sends a message. */
   sent(): void {
     this.#isForgiven = true;
   }

@@ -47,7 +47,7 @@ describe('a gRPC server', () => {
     return rangeResponse.decode(message ?? Buffer.alloc(0)).count;
   };
 
-  test('answers with headers, one message and trailers', async () => {
+  test('responds with headers, one message and trailers', async () => {
     const answer = await call({ path: RANGE, pieces: [keyed('abc')] });
     assert.equal(answer.headers[':status'], 200);
     assert.equal(answer.headers['content-type'], 'application/grpc');
@@ -56,7 +56,7 @@ describe('a gRPC server', () => {
     assert.equal(answer.resetCode, constants.NGHTTP2_NO_ERROR);
   });
 
-  test('takes a message in many frames, and an empty one', async () => {
+  test('accepts a message split across many frames, and an empty message', async () => {
     const frame = keyed('x'.repeat(50));
     const pieces = Array.from(frame, (byte) => Buffer.of(byte));
     assert.equal(await countOf({ path: RANGE, pieces }), 50);
@@ -64,12 +64,12 @@ describe('a gRPC server', () => {
     assert.equal(await countOf({ path: RANGE, pieces: [keyed('y'.repeat(90_000))] }), 90_000);
   });
 
-  test('answers before the client has said its last', async () => {
+  test('responds before the client has half-closed the stream', async () => {
     const answer = await call({ path: RANGE, pieces: [keyed('abc')], end: false });
     assert.equal(answer.status, '0');
   });
 
-  test('inflates gzip, and refuses what it does not know', async () => {
+  test('decompresses gzip and rejects unknown encodings', async () => {
     const frame = frameOf(gzipSync(rangeRequest.encode({ key: Buffer.alloc(70_000) })));
     frame[0] = 1;
     assert.equal(
@@ -85,7 +85,7 @@ describe('a gRPC server', () => {
     assert.equal(unknown.headers['grpc-accept-encoding'], 'identity,gzip');
   });
 
-  test('gives each mistake its status', async () => {
+  test('returns the right status for each kind of invalid call', async () => {
     const oversize = Buffer.alloc(RECEIVE_BYTES_MAX + 10);
     const cases: [RawRequest, string, RegExp][] = [
       [{ path: '/etcdserverpb.KV/Nothing' }, '12', /unknown method Nothing for service etcdserverpb.KV/],
@@ -117,21 +117,21 @@ describe('a gRPC server', () => {
     }
   });
 
-  test('answers what is no gRPC with an HTTP status', async () => {
+  test('responds to non-gRPC requests with an HTTP status', async () => {
     const wrongType = await call({ path: RANGE, headers: { 'content-type': 'application/json' } });
     assert.equal(wrongType.headers[':status'], 415);
     const wrongMethod = await call({ path: RANGE, headers: { ':method': 'GET' }, pieces: [] });
     assert.equal(wrongMethod.headers[':status'], 405);
   });
 
-  test('ends a call whose time is over, and tells its handler', async () => {
+  test('ends a call at its deadline and notifies the handler', async () => {
     events.length = 0;
     const answer = await call({ path: PUT, headers: { 'grpc-timeout': '30m' } });
     assert.equal(answer.status, '4');
     assert.deepEqual(events, ['put aborted']);
   });
 
-  test('tells handlers of a client that has cancelled, or is gone', async () => {
+  test('notifies handlers when the client cancels or disconnects', async () => {
     events.length = 0;
     const open = async (via: ClientHttp2Session, path: string): Promise<ClientHttp2Stream> => {
       const stream = via.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
@@ -158,7 +158,7 @@ describe('a gRPC server', () => {
     assert.deepEqual(events, ['keep-alive ended']);
   });
 
-  test('waits for a client that reads slowly, and gives it everything', async () => {
+  test('waits for a slow client and sends it everything', async () => {
     events.length = 0;
     const channel = new Channel(`http://127.0.0.1:${port}`);
     const stream = channel.serverStream<{ blob: Uint8Array }>(services.maintenance, 'Snapshot', {});
@@ -181,7 +181,7 @@ describe('a gRPC server', () => {
   });
 });
 
-test('a server that stops sends clients away, lets calls finish for a while, then cuts them off', async () => {
+test('a stopping server sends GOAWAY, gives calls a grace period, and then cancels them', async () => {
   const { server, events } = echoServer();
   const session = await connectRaw(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
   const left = once(session, 'goaway');
@@ -194,7 +194,7 @@ test('a server that stops sends clients away, lets calls finish for a while, the
   assert.deepEqual(events, ['put aborted']);
 });
 
-test('a server without calls stops at once', async () => {
+test('a server without calls stops immediately', async () => {
   const { server } = echoServer();
   const session = await connectRaw(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
   await rawCall(session, { path: RANGE });
@@ -204,7 +204,7 @@ test('a server without calls stops at once', async () => {
   session.destroy();
 });
 
-test('a client that answers no ping is cut off', async () => {
+test('a client that does not respond to pings is disconnected', async () => {
   const { server } = echoServer({ keepaliveTimeMs: 50, keepaliveTimeoutMs: 50 });
   const port = await server.listen('127.0.0.1:0');
   const session = await connectRaw(`http://127.0.0.1:${port}`);
@@ -220,7 +220,7 @@ test('a client that answers no ping is cut off', async () => {
   await server.stop(0);
 });
 
-test('a client that pings more often than allowed is sent away', async () => {
+test('a client that pings too often is disconnected', async () => {
   const { server } = echoServer({ pingTimeMinMs: 5000 });
   const session = await connectRaw(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
   const goaway = once(session, 'goaway');
@@ -235,7 +235,7 @@ test('a client that pings more often than allowed is sent away', async () => {
   await server.stop(0);
 });
 
-test('requests that are no gRPC go to the hook, by HTTP/1.1 and by HTTP/2, on the same port', async () => {
+test('non-gRPC requests over HTTP/1.1 and HTTP/2 reach onHttp on the same port', async () => {
   const { server } = echoServer({
     onHttp: (request, response) => {
       response.writeHead(200, { 'content-type': 'text/plain' });
@@ -257,7 +257,7 @@ test('requests that are no gRPC go to the hook, by HTTP/1.1 and by HTTP/2, on th
   await server.stop(0);
 });
 
-test('HTTP/1.1 is hung up on where nobody serves it', async () => {
+test('HTTP/1.1 connections are closed if there is no HTTP handler', async () => {
   const { server } = echoServer();
   const port = await server.listen('127.0.0.1:0');
   const request = http.get({ port, host: '127.0.0.1' });

@@ -17,7 +17,7 @@ export interface ServerOptions {
   readonly receiveBytesMax?: number;
   /** Number of streams that a connection may have open; default: unlimited. */
   readonly streamsMax?: number;
-  /** Interval of pings to clients, and the time limit for their answers; default 30 s and 10 s. */
+  /** Interval of pings to clients, and the time limit for their responses; default 30 s and 10 s. */
   readonly keepaliveTimeMs?: number;
   readonly keepaliveTimeoutMs?: number;
   /** Clients that ping more often are disconnected (`too_many_pings`). Default 0: no limit. */
@@ -31,7 +31,7 @@ export interface ServerOptions {
    */
   readonly onHttp?: RequestListener;
   /**
-   * Takes HTTP/1.1 connections that ask for an upgrade (`acceptMessages`, `refuseUpgrade`). Without `onHttp`, all other HTTP/1.1 requests
+   * Handles HTTP/1.1 connections that ask for an upgrade (`acceptMessages`, `refuseUpgrade`). Without `onHttp`, all other HTTP/1.1 requests
    * get a 426.
    */
   readonly onUpgrade?: (upgrade: Upgrade) => void;
@@ -41,7 +41,7 @@ const RECEIVE_BYTES_MAX = 4 * 1024 * 1024;
 const KEEPALIVE_TIME_MS = 30_000;
 const KEEPALIVE_TIMEOUT_MS = 10_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** The least time that a client may go on sending after its call was answered early. */
+/** The minimum time that a client may keep sending after its call got an early response. */
 const LINGER_MS = 5000;
 
 /** Limits for one HTTP/2 connection; see also `connection.ts`. */
@@ -130,7 +130,7 @@ export class GrpcServer {
     else this.#http2.emit('connection', socket);
   }
 
-  /** Lets the present calls finish for `graceMs`, then ends them. */
+  /** Gives active calls `graceMs` to finish, then cancels them. */
   async stop(graceMs = 1000): Promise<void> {
     this.#isStopped = true;
     for (const listener of this.#listeners) listener.close();
@@ -173,7 +173,7 @@ export class GrpcServer {
   }
 }
 
-/** Answers on a port where HTTP/1.1 only serves to upgrade to another protocol. */
+/** Responds on a port where HTTP/1.1 is only used to upgrade to another protocol. */
 function upgradeRequired(_request: IncomingMessage, response: ServerResponse): void {
   response.writeHead(426, { connection: 'close' }).end();
 }

@@ -81,7 +81,7 @@ describe('a gRPC server over TLS', () => {
     }
   };
 
-  test('tells handlers the name in a certificate that verifies, and no other', async () => {
+  test('passes the common name to handlers only if the certificate is verified', async () => {
     const port = await start(false);
     seen.length = 0;
     assert.equal(await range(port, alice), '0');
@@ -90,7 +90,7 @@ describe('a gRPC server over TLS', () => {
     assert.deepEqual(seen, ['alice', undefined, undefined]);
   });
 
-  test('refuses clients without a certificate that verifies, where one is required', async () => {
+  test('rejects clients without a valid certificate if one is required', async () => {
     const port = await start(true);
     seen.length = 0;
     assert.equal(await range(port, alice), '0');
@@ -126,7 +126,7 @@ describe('a gRPC server over TLS', () => {
     session.destroy();
   });
 
-  test('shows new certificates from one connection to the next', async () => {
+  test('uses reloaded certificates for new connections', async () => {
     let valid: ServerTls = { ...serverPair, clientCa: ca };
     const port = await start(false, { current: () => valid });
     const subject = async (): Promise<PeerCertificate['subject']> => {

@@ -30,7 +30,7 @@ class Incomplete extends Error {}
  */
 export function readJson(text: string): JsonValue | undefined {
   try {
-    // A number ends only with the next character, so one at the end of the text gets a blank.
+    // A number only ends at the next character, so append a space if the text ends with one.
     return new Reader(/\d$/.test(text) ? `${text} ` : text).value(0);
   } catch (error) {
     if (!(error instanceof Incomplete)) throw error;

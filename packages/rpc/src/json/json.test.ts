@@ -16,8 +16,8 @@ function response(service: string, method: string, message: object): string {
   return json.method(`etcdserverpb.${service}`, method).responseToJson(bytes);
 }
 
-suite('JSON as Go reads it', () => {
-  test('values of a stream are told apart, in pieces of any size', () => {
+suite('Go-compatible JSON parsing', () => {
+  test('splits a stream into values, with chunks of any size', () => {
     const text = '{"a":"}{\\"["}  [1,[2]]{"b":{}} "x"';
     for (const size of [1, 2, 3, 7, 100]) {
       const splitter = new ValueSplitter();
@@ -49,13 +49,13 @@ suite('JSON as Go reads it', () => {
     ['['.repeat(10_000), 'exceeded max depth'],
   ];
   for (const [text, message] of broken) {
-    test(`says of ${JSON.stringify(text.slice(0, 20))}: ${message}`, () =>
+    test(`rejects ${JSON.stringify(text.slice(0, 20))}: ${message}`, () =>
       assert.throws(() => readJson(text), { message }));
   }
 });
 
 suite('messages as JSON', () => {
-  test('fields by either name, integers with quotes or without, to the last bit', () => {
+  test('accepts both field name styles, and quoted or unquoted integers with full precision', () => {
     const text = '{"key":"Zm9v","rangeEnd":"","min_mod_revision":9007199254740993,"limit":"3","x":1}';
     const range = request('KV', 'Range', text) as Record<string, unknown>;
     assert.deepEqual(Buffer.from('foo'), range['key']);
@@ -63,7 +63,7 @@ suite('messages as JSON', () => {
     assert.equal(range['limit'], 3);
   });
 
-  test('enums by name or number, nested messages, lists', () => {
+  test('accepts enums by name or number, nested messages and lists', () => {
     const txn = request(
       'KV',
       'Txn',
@@ -110,9 +110,9 @@ suite('messages as JSON', () => {
     ['[1]', 'json: cannot unmarshal array into Go value of type map[string]json.RawMessage'],
   ];
   for (const [text, message] of wrong)
-    test(`says of ${text}: ${message}`, () => assert.throws(() => request('KV', 'Range', text), { message }));
+    test(`rejects ${text}: ${message}`, () => assert.throws(() => request('KV', 'Range', text), { message }));
 
-  test('answers leave out what is zero, quote 64 bits and escape what HTML would read', () => {
+  test('responses omit zero values, quote 64-bit integers and escape HTML characters', () => {
     assert.equal(
       response('Maintenance', 'Status', { version: '<3&', dbSize: 2 ** 60 / 256, header: { revision: 1 } }),
       '{"header":{"revision":"1"},"version":"\\u003c3\\u0026","dbSize":"4503599627370496"}',

@@ -1,6 +1,6 @@
 /**
- * Finds the borders between the JSON values of a stream that comes in pieces of any size. It looks at each character once, so many small
- * pieces take no more time than one large one.
+ * Finds the boundaries between JSON values in a stream that arrives in chunks of any size. It reads each character once, so many small
+ * chunks take no longer than one large one.
  */
 export class ValueSplitter {
   #held = '';

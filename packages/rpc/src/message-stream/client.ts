@@ -19,17 +19,17 @@ export interface MessageStreamOptions {
   readonly onOpen: () => void;
   /** Reports the round-trip time of each ping. */
   readonly onRoundTrip: (ms: number) => void;
-  /** Called once, unless the caller has cancelled the stream. If the server refused, the error contains the server's text. */
+  /** Called once, unless the caller has cancelled the stream. If the server rejected the request, the error contains the server's text. */
   readonly onEnd: (error: Error) => void;
 }
 
-/** A message without content serves as a ping. */
+/** An empty message serves as a ping. */
 export const PING = frameOf(new Uint8Array(0));
 const REFUSAL_LENGTH_MAX = 4096;
 
 /**
- * Sends messages to a server on a connection that begins as an HTTP/1.1 request and is then upgraded, so that nothing stands between the
- * messages and the socket. `acceptMessages` is the other end.
+ * Sends messages to a server on a connection that begins as an HTTP/1.1 request and is then upgraded, so that messages are written directly
+ * to the socket. `acceptMessages` is the other end.
  */
 export class MessageStream {
   readonly #options: MessageStreamOptions;
@@ -47,13 +47,12 @@ export class MessageStream {
     this.#options = options;
     this.#connecting = connectSocket(options.url, options.tls, 'http/1.1');
     this.#connecting.on('error', (error) => this.#end(error));
-    // The request is created only once there is a connection. For an address that is tried again and again without success, it would be the
-    // most expensive part.
+    // The request is only created once the socket has connected, because it would dominate the cost of retrying an unreachable address.
     this.#connecting.on(isSecure(options.url) ? 'secureConnect' : 'connect', () => this.#ask());
     this.#keepalive = setInterval(() => this.#ping(), options.keepaliveTimeMs);
   }
 
-  /** Bytes that the connection has not taken yet. */
+  /** Bytes that are buffered and not sent yet. */
   get bufferedBytes(): number {
     return this.#socket?.bufferedBytes ?? this.#earlyBytes;
   }
@@ -110,14 +109,14 @@ export class MessageStream {
       for await (const piece of response.setEncoding('utf8'))
         text = (text + piece).slice(0, REFUSAL_LENGTH_MAX);
     } catch {
-      // The part of the text that has arrived has to be enough.
+      // Use whatever part of the text has arrived.
     }
     this.#end(new Error(text.trim() || `HTTP status ${response.statusCode}`));
   }
 
   #ping(): void {
     if (this.#socket === undefined || this.#pingedAtMs !== undefined) {
-      return this.#end(new Error('the server does not answer'));
+      return this.#end(new Error('the server is not responding'));
     }
     this.#pingedAtMs = performance.now();
     this.#socket.write(PING);

@@ -10,8 +10,8 @@ export interface MessageSocketOptions {
 }
 
 /**
- * A connection that only carries messages, framed as in gRPC: a flag (0), the length, the bytes. A message leaves within the call of
- * `write`, if the connection takes it.
+ * A connection that only carries messages, framed as in gRPC: a flag (0), the length, the bytes. `write` sends synchronously if the socket
+ * has room.
  */
 export class MessageSocket {
   readonly #socket: Socket;
@@ -27,12 +27,12 @@ export class MessageSocket {
     socket.on('data', (piece: Buffer) => this.#data(piece));
     socket.on('error', (error) => this.#end(error));
     for (const event of ['end', 'close'])
-      socket.on(event, () => this.#end(new Error('the stream was cut off')));
-    socket.on('timeout', () => this.#end(new Error('the other side has fallen silent')));
+      socket.on(event, () => this.#end(new Error('the connection was closed')));
+    socket.on('timeout', () => this.#end(new Error('the peer has stopped sending')));
     if (head.length > 0) socket.unshift(head);
   }
 
-  /** Bytes that the connection has not taken yet. */
+  /** Bytes that are buffered and not sent yet. */
   get bufferedBytes(): number {
     return this.#socket.writableLength;
   }

@@ -61,7 +61,7 @@ function speaker(t: TestContext, url: string, keepaliveTimeMs = 100) {
   return { stream, ended, roundTripsMs, say, opened: () => eventually('open', () => openCount === 1) };
 }
 
-test('messages arrive in order, also those written before there is a connection, and those that fill it', async (t) => {
+test('messages arrive in order, including those written before connecting and those that fill the buffer', async (t) => {
   const { url, heard, callers } = await listener(t);
   const { stream, say, opened } = speaker(t, url);
   const said = Array.from({ length: 300 }, (_, i) => `${i}`);
@@ -80,15 +80,15 @@ test('messages arrive in order, also those written before there is a connection,
   assert.equal(stream.bufferedBytes, 0);
 });
 
-test('what a refusing server says ends the stream', async (t) => {
+test("a rejected stream ends with the server's error text", async (t) => {
   const server = new GrpcServer({ onUpgrade: (upgrade) => refuseUpgrade(upgrade, 410, 'not you, ä') });
   t.after(() => server.stop(0));
   assert.equal((await speaker(t, await urlOf(server)).ended).message, 'not you, ä');
 });
 
-test('pings that are answered keep a stream, however quiet; the server takes none for a message', async (t) => {
+test('pings keep an idle stream open, and are not delivered as messages', async (t) => {
   const { url, heard, sockets } = await listener(t);
-  // The interval is also the time limit for each answer, so it must be longer than a pause of this process.
+  // The interval is also the time limit for each response, so it must be longer than a pause of this process.
   const { roundTripsMs } = speaker(t, url, 500);
   await eventually('some pings', () => roundTripsMs.length >= 3);
   assert.deepEqual(heard, []);
@@ -96,15 +96,15 @@ test('pings that are answered keep a stream, however quiet; the server takes non
   assert.ok(roundTripsMs.every((ms) => ms >= 0 && ms < 5000));
 });
 
-test('a client that falls silent is given up', async (t) => {
+test('a client that stops sending is disconnected', async (t) => {
   const { url, ended, sockets } = await listener(t, 50);
   speaker(t, url, 60_000);
   await eventually('the end', () => ended.length === 1);
-  assert.equal(ended[0]?.message, 'the other side has fallen silent');
+  assert.equal(ended[0]?.message, 'the peer has stopped sending');
   assert.equal(sockets.length, 1);
 });
 
-test('a server that is not there, stops, hangs up or never answers ends the stream', async (t) => {
+test('the stream ends if the server is unreachable, stops, disconnects or never responds', async (t) => {
   await speaker(t, `http://127.0.0.1:${await freePort()}`).ended;
 
   const stopping = await listener(t);
@@ -117,14 +117,14 @@ test('a server that is not there, stops, hangs up or never answers ends the stre
   const second = speaker(t, rude.url);
   await second.opened();
   rude.sockets[0]?.destroy();
-  assert.equal((await second.ended).message, 'the stream was cut off');
-  assert.deepEqual(rude.ended, [], 'who destroys it knows');
+  assert.equal((await second.ended).message, 'the connection was closed');
+  assert.deepEqual(rude.ended, [], 'onEnd is not called for the side that destroys the socket');
 
   const sockets: Socket[] = [];
   const mute = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1');
   await once(mute, 'listening');
   const third = speaker(t, `http://127.0.0.1:${(mute.address() as AddressInfo).port}`);
-  assert.equal((await third.ended).message, 'the server does not answer');
+  assert.equal((await third.ended).message, 'the server is not responding');
   for (const socket of sockets) socket.destroy();
   mute.close();
 });
@@ -140,10 +140,10 @@ test('a server that stops answering pings ends the stream', async (t) => {
     },
   });
   t.after(() => server.stop(0));
-  assert.equal((await speaker(t, await urlOf(server)).ended).message, 'the server does not answer');
+  assert.equal((await speaker(t, await urlOf(server)).ended).message, 'the server is not responding');
 });
 
-test('a message that is longer than allowed, or no message, ends the stream and nothing else', async (t) => {
+test('an oversized or malformed message ends only its own stream', async (t) => {
   const { url, heard, ended } = await listener(t);
   const large = speaker(t, url);
   large.say('x'.repeat(MESSAGE_BYTES_MAX + 1));
@@ -158,7 +158,7 @@ test('a message that is longer than allowed, or no message, ends the stream and 
   assert.deepEqual(heard, ['hello']);
 });
 
-test('an ordinary request on such a port is told what is missing', async (t) => {
+test('a plain HTTP request to an upgrade-only port gets Upgrade Required', async (t) => {
   const { url } = await listener(t);
   const socket = connect(Number(new URL(url).port), '127.0.0.1');
   socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');

@@ -29,7 +29,7 @@ function enabled(): AuthStore {
 }
 
 describe('the auth store', () => {
-  test('AUTH-1 starts at revision 1, and each change makes one more', () => {
+  test('AUTH-1 starts at revision 1, and each change increments it', () => {
     const store = new AuthStore();
     assert.equal(store.revision, 1);
     const changes: readonly (readonly [string, () => void])[] = [
@@ -53,7 +53,7 @@ describe('the auth store', () => {
     }
   });
 
-  test('AUTH-1 what changes nothing makes no revision; turning off makes one, as in etcd', () => {
+  test('AUTH-1 a no-op keeps the revision, and disabling auth increments it, as in etcd', () => {
     const store = storeWithUsers();
     const { revision } = store;
     store.grantRole('u', 'r');
@@ -67,26 +67,38 @@ describe('the auth store', () => {
 
   const refusals: readonly (readonly [string, (store: AuthStore) => void, string])[] = [
     ['a user without a name', (store) => store.addUser('', HASH, false), 'userEmpty'],
-    ['a user twice', (store) => store.addUser('u', HASH, false), 'userExists'],
+    ['a duplicate user', (store) => store.addUser('u', HASH, false), 'userExists'],
     ['deleting nobody', (store) => store.deleteUser('x'), 'userNotFound'],
     ["nobody's password", (store) => store.changePassword('x', HASH), 'userNotFound'],
-    ['a role for nobody', (store) => store.grantRole('x', 'r'), 'userNotFound'],
-    ['a role that is not', (store) => store.grantRole('u', 'x'), 'roleNotFound'],
-    ['revoking from nobody', (store) => store.revokeRole('x', 'r'), 'userNotFound'],
-    ['revoking what was not granted', (store) => store.revokeRole('u', 'x'), 'roleNotGranted'],
+    ['a role for an unknown user', (store) => store.grantRole('x', 'r'), 'userNotFound'],
+    ['granting an unknown role', (store) => store.grantRole('u', 'x'), 'roleNotFound'],
+    ['revoking from an unknown user', (store) => store.revokeRole('x', 'r'), 'userNotFound'],
+    ['revoking a role that was not granted', (store) => store.revokeRole('u', 'x'), 'roleNotGranted'],
     ['a role without a name', (store) => store.addRole(''), 'roleEmpty'],
-    ['a role twice', (store) => store.addRole('r'), 'roleExists'],
-    ['deleting no role', (store) => store.deleteRole('x'), 'roleNotFound'],
+    ['a duplicate role', (store) => store.addRole('r'), 'roleExists'],
+    ['deleting an unknown role', (store) => store.deleteRole('x'), 'roleNotFound'],
     ['no permission', (store) => store.grantPermission('r', null), 'permissionNotGiven'],
-    ['a permission for no role', (store) => store.grantPermission('x', permission('k')), 'roleNotFound'],
-    ['a permission on no key', (store) => store.grantPermission('r', permission('')), 'invalidAuthMgmt'],
-    ['a backward range', (store) => store.grantPermission('r', permission('b', 'a')), 'invalidAuthMgmt'],
+    [
+      'a permission for an unknown role',
+      (store) => store.grantPermission('x', permission('k')),
+      'roleNotFound',
+    ],
+    ['a permission without a key', (store) => store.grantPermission('r', permission('')), 'invalidAuthMgmt'],
+    ['a reversed range', (store) => store.grantPermission('r', permission('b', 'a')), 'invalidAuthMgmt'],
     ['an empty range', (store) => store.grantPermission('r', permission('b', 'b')), 'invalidAuthMgmt'],
-    ['revoking for no role', (store) => store.revokePermission('x', NONE, NONE), 'roleNotFound'],
-    ['no such permission', (store) => store.revokePermission('r', NONE, NONE), 'permissionNotGranted'],
+    [
+      'revoking a permission from an unknown role',
+      (store) => store.revokePermission('x', NONE, NONE),
+      'roleNotFound',
+    ],
+    [
+      'revoking an unknown permission',
+      (store) => store.revokePermission('r', NONE, NONE),
+      'permissionNotGranted',
+    ],
   ];
   for (const [name, change, reason] of refusals)
-    test(`AUTH-1 refuses ${name} with ${reason}, and stays at its revision`, () => {
+    test(`AUTH-1 rejects ${name} with ${reason}, and keeps its revision`, () => {
       const store = storeWithUsers();
       const before = JSON.stringify(store.stored());
       assert.throws(
@@ -96,11 +108,11 @@ describe('the auth store', () => {
       assert.equal(JSON.stringify(store.stored()), before);
     });
 
-  test('AUTH-2 is not turned on without the user root', () => {
+  test('AUTH-2 auth cannot be enabled without the root user', () => {
     assert.throws(() => new AuthStore().enable(), { message: 'etcdserver: root user does not exist' });
   });
 
-  test('AUTH-2 is not turned on without the role root', () => {
+  test('AUTH-2 auth cannot be enabled without the root role', () => {
     const store = new AuthStore();
     store.addUser('root', HASH, false);
     assert.throws(() => store.enable(), { message: 'etcdserver: root user does not have root role' });
@@ -109,10 +121,10 @@ describe('the auth store', () => {
   const rootOnly: readonly (readonly [string, (store: AuthStore) => void])[] = [
     ['deleting the user root', (store) => store.deleteUser('root')],
     ['deleting the role root', (store) => store.deleteRole('root')],
-    ['taking the role root from root', (store) => store.revokeRole('root', 'root')],
+    ['revoking the root role from root', (store) => store.revokeRole('root', 'root')],
   ];
   for (const [name, change] of rootOnly)
-    test(`AUTH-2 refuses ${name} while on, and allows it while off`, () => {
+    test(`AUTH-2 rejects ${name} only while auth is enabled`, () => {
       const on = enabled();
       on.addRole('root');
       assert.throws(() => change(on), { message: 'etcdserver: invalid auth management' });
@@ -120,26 +132,26 @@ describe('the auth store', () => {
       change(on);
     });
 
-  test('a deleted role is taken from all who had it', () => {
+  test('a deleted role is removed from all users', () => {
     const store = storeWithUsers();
     store.deleteRole('r');
     assert.deepEqual(store.user('u')?.roles, []);
   });
 
-  test('a user has no password after it was declared to need none', () => {
+  test('a user created with noPassword has no password', () => {
     const store = new AuthStore();
     store.addUser('cn', NONE, true);
     store.changePassword('cn', HASH);
     assert.deepEqual(store.user('cn')?.passwordHash, NONE);
   });
 
-  test('lists are in the order of bytes', () => {
+  test('lists are sorted bytewise', () => {
     const store = new AuthStore();
     for (const name of ['b', '\u{10000}', 'a', '\uffee']) store.addUser(name, HASH, false);
     assert.deepEqual(store.userNames(), ['a', 'b', '\uffee', '\u{10000}']);
   });
 
-  test('a permission on the same range replaces the one before, others stay, by their keys', () => {
+  test('a permission replaces the previous one for the same range, and permissions are sorted by key', () => {
     const store = storeWithUsers();
     for (const [key, end] of [
       ['k', ''],
@@ -161,7 +173,7 @@ describe('the auth store', () => {
     ]);
   });
 
-  test('CKPT-1 comes back from what is stored of it', () => {
+  test('CKPT-1 is restored from its stored form', () => {
     const store = enabled();
     store.grantPermission('r', permission('k', 'z'));
     store.addUser('cn', NONE, true);

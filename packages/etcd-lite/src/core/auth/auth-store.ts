@@ -15,14 +15,14 @@ export interface User {
   readonly noPassword: boolean;
 }
 
-/** The name both of the user that auth requires and of the role that makes a user an administrator. */
+/** The name of both the user that auth requires and the administrator role. */
 export const ROOT = 'root';
 
 /**
- * Users, roles, and whether auth is on: etcd's `server/auth/store.go` without its tokens. The state is a function of
- * the log. Passwords arrive here as hashes only.
+ * Users, roles, and whether auth is on: etcd's `server/auth/store.go` without its tokens. The state is a function of the log. Passwords
+ * arrive here as hashes only.
  * Invariants
- *   AUTH-1  every change of users, roles or permissions makes a new auth revision, a refused one makes none
+ *   AUTH-1  every change of users, roles or permissions creates a new auth revision; a rejected change does not
  *   AUTH-2  while auth is on there is a user root with the role root
  */
 export class AuthStore {
@@ -30,7 +30,7 @@ export class AuthStore {
   #revision = 1;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
-  /** Merged permissions by user, valid for the present auth revision. */
+  /** Merged permissions by user, valid for the current auth revision. */
   readonly #merged = new Map<string, MergedPermissions>();
 
   static restore(stored: StoredAuth): AuthStore {
@@ -101,14 +101,14 @@ export class AuthStore {
     return merged;
   }
 
-  // ---- changes: each checks everything before it changes anything ----
+  // ---- changes: each one validates first and then modifies ----
 
   enable(): void {
     if (this.#enabled) return;
     if (!this.#users.has(ROOT)) throw new EtcdError('rootUserNotExist');
     if (!this.hasRole(ROOT, ROOT)) throw new EtcdError('rootRoleNotExist');
     this.#enabled = true;
-    // As in etcd, this makes no new auth revision, because no user's rights have changed.
+    // As in etcd, this does not increment the auth revision, because no permissions have changed.
   }
 
   disable(): void {
@@ -213,7 +213,7 @@ export class AuthStore {
 
   #checkRoot(): void {
     assert(this.#revision >= 1, 'AUTH-1', `auth revision ${this.#revision}`);
-    assert(!this.#enabled || this.hasRole(ROOT, ROOT), 'AUTH-2', 'auth is on without a root');
+    assert(!this.#enabled || this.hasRole(ROOT, ROOT), 'AUTH-2', 'auth is enabled without a root user');
   }
 }
 
@@ -229,7 +229,7 @@ function byKey(a: Permission, b: Permission): number {
   return Buffer.compare(a.key, b.key) || Buffer.compare(a.rangeEnd, b.rangeEnd);
 }
 
-/** The order in which etcd's buckets keep names. */
+/** The order of names in etcd's buckets. */
 function byBytes(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }

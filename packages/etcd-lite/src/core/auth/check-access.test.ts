@@ -34,7 +34,7 @@ function machineWithUsers(): StateMachine {
   return machine;
 }
 
-/** Returns the reason why the user is refused, or undefined. */
+/** Returns the reason why the user is rejected, or undefined. */
 function refusal(machine: StateMachine, username: string, body: Init<InternalRequest>): string | undefined {
   const header = { username, authRevision: machine.state.auth.revision };
   return machine.apply(request({ ...body, header }), 1)?.error?.reason;
@@ -51,35 +51,45 @@ const txn = (success: readonly Init<RequestOp>[], compare: string[] = []): Init<
 describe('permissions, checked where requests are applied', () => {
   const denied = 'permissionDenied';
   const cases: readonly (readonly [string, string, Init<InternalRequest>, string | undefined])[] = [
-    ['a put of what may be written', 'r', put('r'), undefined],
-    ['a put of what may be read only', 'o', put('o'), denied],
-    ['a put elsewhere', 'r', put('x'), denied],
+    ['a put of a writable key', 'r', put('r'), undefined],
+    ['a put of a read-only key', 'o', put('o'), denied],
+    ['a put outside the granted range', 'r', put('x'), denied],
     ['root puts anywhere', 'root', put('x'), undefined],
-    ['a put that shows what was there, unreadable', 'w', put('w', { prevKv: true }), denied],
-    ['a put that shows what was there, readable', 'r', put('r', { prevKv: true }), undefined],
-    ['a deletion of what may be written', 'w', del('w'), undefined],
-    ['a deletion that shows what was there', 'w', del('w', { prevKv: true }), denied],
-    ['a deletion that goes too far', 'w', del('w', { rangeEnd: b('y') }), denied],
-    ['a deletion without end', 'w', del('w', { rangeEnd: b('\0') }), denied],
+    ['a put with prevKv of an unreadable key', 'w', put('w', { prevKv: true }), denied],
+    ['a put with prevKv of a readable key', 'r', put('r', { prevKv: true }), undefined],
+    ['a deletion of a writable key', 'w', del('w'), undefined],
+    ['a deletion with prevKv', 'w', del('w', { prevKv: true }), denied],
+    ['a deletion beyond the granted range', 'w', del('w', { rangeEnd: b('y') }), denied],
+    ['an open-ended deletion', 'w', del('w', { rangeEnd: b('\0') }), denied],
     ['a transaction of allowed writes', 'w', txn([{ requestPut: { key: b('w') } }]), undefined],
-    ['a comparison with the unreadable', 'w', txn([{ requestPut: { key: b('w') } }], ['w']), denied],
-    ['a read of the unreadable within', 'w', txn([{ requestRange: { key: b('w') } }]), denied],
-    ['a put elsewhere within', 'w', txn([{ requestPut: { key: b('x') } }]), denied],
-    ['a deletion elsewhere within', 'w', txn([{ requestDeleteRange: { key: b('x') } }]), denied],
+    ['a comparison with an unreadable key', 'w', txn([{ requestPut: { key: b('w') } }], ['w']), denied],
+    ['a transaction that reads an unreadable key', 'w', txn([{ requestRange: { key: b('w') } }]), denied],
     [
-      'a put within that shows the unreadable',
+      'a transaction that puts outside the granted range',
+      'w',
+      txn([{ requestPut: { key: b('x') } }]),
+      denied,
+    ],
+    [
+      'a transaction that deletes outside the granted range',
+      'w',
+      txn([{ requestDeleteRange: { key: b('x') } }]),
+      denied,
+    ],
+    [
+      'a transaction that puts an unreadable key with prevKv',
       'w',
       txn([{ requestPut: { key: b('w'), prevKv: true } }]),
       denied,
     ],
     [
-      'a put elsewhere, nested',
+      'a nested put outside the granted range',
       'w',
       txn([{ requestTxn: { failure: [{ requestPut: { key: b('x') } }] } }]),
       denied,
     ],
     [
-      'a comparison with the unreadable, nested',
+      'a nested comparison with an unreadable key',
       'w',
       txn([{ requestTxn: { compare: [{ key: b('w') }] } }]),
       denied,
@@ -87,29 +97,29 @@ describe('permissions, checked where requests are applied', () => {
     ['adding a user', 'r', { auth: { userAdd: { name: 'n' } } }, denied],
     ['turning auth off', 'r', { auth: { disable: {} } }, denied],
     ['root adds a user', 'root', { auth: { userAdd: { name: 'n' } } }, undefined],
-    ['somebody who is gone writes', 'gone', put('r'), denied],
-    ['somebody who is gone adds a user', 'gone', { auth: { userAdd: { name: 'n' } } }, 'userNotFound'],
-    ['compaction is for everybody, as in etcd', 'r', { compaction: { revision: 1 } }, undefined],
+    ['a deleted user writes', 'gone', put('r'), denied],
+    ['a deleted user adds a user', 'gone', { auth: { userAdd: { name: 'n' } } }, 'userNotFound'],
+    ['any user may compact, as in etcd', 'r', { compaction: { revision: 1 } }, undefined],
   ];
   for (const [name, user, body, want] of cases)
     test(`${name}: ${want ?? 'allowed'}`, () => {
       assert.equal(refusal(machineWithUsers(), user, body), want);
     });
 
-  test('the other branch of a transaction needs its permissions too', () => {
+  test('the branch of a transaction that is not taken is authorized too', () => {
     const failure = [{ requestPut: { key: b('x') } }];
     const body = { txn: { success: [{ requestPut: { key: b('w') } }], failure } };
     assert.equal(refusal(machineWithUsers(), 'w', body), denied);
   });
 
-  test('nobody may write, and anybody may while auth is off', () => {
+  test('anonymous writes are allowed only while auth is off', () => {
     const machine = machineWithUsers();
     assert.equal(machine.apply(request(put('r')), 1)?.error?.reason, 'userEmpty');
     machine.state.auth.disable();
     assert.equal(machine.apply(request(put('r')), 1)?.error, undefined);
   });
 
-  test('AUTH-3 a request that was allowed under an older auth revision is refused', () => {
+  test('AUTH-3 a request that was allowed under an older auth revision is rejected', () => {
     const machine = machineWithUsers();
     const header = { username: 'r', authRevision: machine.state.auth.revision };
     assert.equal(machine.apply(request({ ...put('r'), header }), 1)?.error, undefined);
@@ -118,7 +128,7 @@ describe('permissions, checked where requests are applied', () => {
     assert.equal(machine.store.revision, 2);
   });
 
-  test('AUTH-3 what a role allows changes with the entry that changes it', () => {
+  test('AUTH-3 a role change takes effect when its log entry is applied', () => {
     const machine = machineWithUsers();
     assert.equal(refusal(machine, 'w', put('x')), denied);
     const perm = { permType: PermissionType.WRITE, key: b('x') };
@@ -129,7 +139,7 @@ describe('permissions, checked where requests are applied', () => {
     assert.equal(refusal(machine, 'w', put('x')), denied);
   });
 
-  test('a lease is revoked, and hung on, only by who may write all of its keys', () => {
+  test('revoking a lease or attaching a key to it requires write permission for all its keys', () => {
     const machine = machineWithUsers();
     refusal(machine, 'w', { leaseGrant: { ID: 5, TTL: 10 } });
     refusal(machine, 'w', put('w', { lease: 5 }));
@@ -138,7 +148,7 @@ describe('permissions, checked where requests are applied', () => {
     assert.equal(refusal(machine, 'w', { leaseRevoke: { ID: 5 } }), undefined);
   });
 
-  test('a token is made of what the log says, once the user is there and has a password', () => {
+  test('a token is built from its log entry, if the user exists and has a password', () => {
     const machine = machineWithUsers();
     const log = (name: string): ReturnType<StateMachine['apply']> =>
       machine.apply(request({ auth: { authenticate: { name, tokenPrefix: 'abc' } } }), 1, 77);

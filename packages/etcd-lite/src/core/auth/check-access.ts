@@ -15,12 +15,12 @@ export interface Guarded {
   readonly lessor: Lessor;
 }
 
-// While auth is off, these checks pass for every caller. Otherwise they throw, in etcd's order and with etcd's texts
+// While auth is off, these checks pass for every caller. Otherwise they throw, in etcd's order and with etcd's messages
 // (server/etcdserver/apply/auth.go).
 
 /**
- * Whether the request of a log entry may be applied. This is decided here and not where it was proposed, because only the log knows the
- * order of the request and of a change that forbids it (AUTH-3).
+ * Checks whether the request in a log entry may be applied. This happens here and not when it is proposed, because only the log determines
+ * whether the request comes before or after a change that forbids it (AUTH-3).
  */
 export function checkRequest(guarded: Guarded, request: InternalRequest): void {
   if (!guarded.auth.enabled) return;
@@ -85,7 +85,7 @@ function checkOp(guarded: Guarded, who: AuthInfo, op: RequestOp): void {
 function checkPut(guarded: Guarded, who: AuthInfo, { key, lease, prevKv }: PutRequest): void {
   const range = keyRange(key);
   checkKeys(guarded.auth, who, range, 'write');
-  // Otherwise a user could attach a key to a lease and so take from its owner the right to revoke it.
+  // Otherwise a user could attach a key to a lease and so prevent the lease's owner from revoking it.
   checkLeaseKeys(guarded, who, lease, 'write');
   if (prevKv) checkKeys(guarded.auth, who, range, 'read');
 }

@@ -13,34 +13,34 @@ function range(text: string): KeyRange {
 
 describe('merged permissions', () => {
   const cases: readonly (readonly [name: string, granted: string[], asked: string, isCovered: boolean])[] = [
-    ['a key allows itself', ['b'], 'b', true],
-    ['a key allows no longer key', ['b'], 'ba', false],
-    ['a key is no range', ['b'], 'b-c', false],
-    ['a range allows its first key', ['b-d'], 'b', true],
-    ['a range does not allow its end', ['b-d'], 'd', false],
-    ['a range allows itself', ['b-d'], 'b-d', true],
-    ['a range allows a part', ['b-d'], 'ba-c', true],
-    ['a range allows nothing wider at its end', ['b-d'], 'b-e', false],
-    ['a range allows nothing wider at its start', ['b-d'], 'a-d', false],
-    ['ranges that touch are one', ['b-c', 'c-d'], 'b-d', true],
-    ['ranges that overlap are one', ['b-cc', 'c-d'], 'b-d', true],
-    ['a gap of one key is a gap', ['b-c', 'c\0-d'], 'b-d', false],
+    ['a key covers itself', ['b'], 'b', true],
+    ['a key does not cover a longer key', ['b'], 'ba', false],
+    ['a key does not cover a range', ['b'], 'b-c', false],
+    ['a range covers its first key', ['b-d'], 'b', true],
+    ['a range does not cover its end', ['b-d'], 'd', false],
+    ['a range covers itself', ['b-d'], 'b-d', true],
+    ['a range covers a subrange', ['b-d'], 'ba-c', true],
+    ['a range does not cover one that ends later', ['b-d'], 'b-e', false],
+    ['a range does not cover one that starts earlier', ['b-d'], 'a-d', false],
+    ['adjacent ranges are merged', ['b-c', 'c-d'], 'b-d', true],
+    ['overlapping ranges are merged', ['b-cc', 'c-d'], 'b-d', true],
+    ['ranges with one key between them are not merged', ['b-c', 'c\0-d'], 'b-d', false],
     ['a key may close the gap', ['b-c', 'c\0-d', 'c'], 'b-d', true],
-    ['an open end allows an open end', ['b-'], 'c-', true],
-    ['an open end allows any end', ['b-'], 'c-\xff\xff', true],
-    ['an end is not open, however far', ['b-\xff\xff'], 'c-', false],
-    ['a single key allows no open end', ['b'], 'b-', false],
-    ['an open end allows nothing before its start', ['b-'], 'a', false],
-    ['nothing allows nothing', [], 'a', false],
-    ['an empty range within is allowed', ['b-d'], 'c-b', true],
-    ['an empty range elsewhere is not', ['b-d'], 'e-a', false],
+    ['an open-ended range covers an open-ended range', ['b-'], 'c-', true],
+    ['an open-ended range covers a bounded range', ['b-'], 'c-\xff\xff', true],
+    ['a bounded range never covers an open-ended range', ['b-\xff\xff'], 'c-', false],
+    ['a single key does not cover an open-ended range', ['b'], 'b-', false],
+    ['an open-ended range covers nothing before its start', ['b-'], 'a', false],
+    ['no permissions cover nothing', [], 'a', false],
+    ['an empty range inside the granted range is covered', ['b-d'], 'c-b', true],
+    ['an empty range outside the granted range is not covered', ['b-d'], 'e-a', false],
   ];
   for (const [name, granted, asked, isCovered] of cases)
     test(`${name}: ${granted.join(' ')} ${isCovered ? 'cover' : 'do not cover'} ${asked}`, () => {
       assert.equal(covers(mergeRanges(granted.map(range)), range(asked)), isCovered);
     });
 
-  test('cover exactly the ranges whose every key is in one that was granted', () => {
+  test('cover a range exactly if each of its keys is in a granted range', () => {
     const random = seededRandom(7);
     const letters = ['a', 'b', 'c', 'd', 'e', 'f'];
     const letter = (): string => letters[random.int(letters.length)] ?? 'a';
@@ -58,7 +58,7 @@ describe('merged permissions', () => {
     }
   });
 
-  test('reading and writing are apart, and READWRITE is both', () => {
+  test('read and write permissions are separate, and READWRITE grants both', () => {
     const on = (permType: number, key: string) => ({
       permType,
       key: bytesOf(key),

@@ -13,10 +13,10 @@ interface Interval {
   readonly end: KeyText;
 }
 
-/** Sorted, without overlaps or adjacent intervals. A range that reaches into two of them therefore also has a part that is not covered. */
+/** Sorted, with no overlapping or adjacent intervals. A range that spans two of them therefore includes a gap that is not covered. */
 export type MergedRanges = readonly Interval[];
 
-/** The permissions that a user has by all roles together. */
+/** The combined permissions of all of a user's roles. */
 export interface MergedPermissions {
   readonly read: MergedRanges;
   readonly write: MergedRanges;

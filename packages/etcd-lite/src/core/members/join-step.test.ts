@@ -23,17 +23,17 @@ const old = (leader: string, term: number): ClusterDescription => ({
 
 describe('a member without data', () => {
   const cases: readonly [string, number, ClusterDescription[], object][] = [
-    ['CONF-7 waits as long as nobody answers', 3, [], { kind: 'wait' }],
+    ['CONF-7 waits while no member responds', 3, [], { kind: 'wait' }],
+    ['CONF-7 bootstraps a cluster if a majority has no data', 3, [fresh()], { kind: 'found', term: 1 }],
+    ['CONF-7 waits if only two of five members are known to have no data', 5, [fresh()], { kind: 'wait' }],
     [
-      'CONF-7 founds a cluster with a majority that has no data either',
-      3,
-      [fresh()],
-      { kind: 'found', term: 1 },
+      'CONF-7 bootstraps a cluster if three of five members have no data',
+      5,
+      [fresh(), fresh(4)],
+      { kind: 'found', term: 4 },
     ],
-    ['CONF-7 of five it takes two others', 5, [fresh()], { kind: 'wait' }],
-    ['CONF-7 of five two others do', 5, [fresh(), fresh(4)], { kind: 'found', term: 4 }],
-    ['of two it takes both', 2, [], { kind: 'wait' }],
-    ['CONF-7 founds nothing when anybody has data', 3, [fresh(), old('', 3)], { kind: 'wait' }],
+    ['waits for the other member of a two-member cluster', 2, [], { kind: 'wait' }],
+    ['CONF-7 does not bootstrap if any member has data', 3, [fresh(), old('', 3)], { kind: 'wait' }],
     [
       'asks the leader, if there is one',
       3,
@@ -41,25 +41,25 @@ describe('a member without data', () => {
       { kind: 'join', leader: 'a', urls: ['http://a'] },
     ],
     [
-      'believes the member that is furthest',
+      'follows the newest leader that any member reports',
       5,
       [old('a', 3), old('b', 4), old('', 9)],
       { kind: 'join', leader: 'b', urls: ['http://b'] },
     ],
     [
-      'CONF-7 does not count one that began earlier: it may have missed everything',
+      'CONF-7 does not count a member that bootstrapped earlier, because it may have missed decisions',
       3,
       [{ ...fresh(), raftId: 'b' }],
       { kind: 'wait' },
     ],
     [
-      'CONF-7 counts one that began while this member was up',
+      'CONF-7 counts a member that bootstrapped while this one was running',
       3,
       [{ ...fresh(), raftId: 'w' }],
       { kind: 'found', term: 1 },
     ],
     [
-      'CONF-7 founds a cluster when all others have nothing, whenever they began',
+      'CONF-7 bootstraps a cluster if no other member has data, regardless of when they started',
       3,
       [
         { ...fresh(), raftId: 'b' },
@@ -67,9 +67,9 @@ describe('a member without data', () => {
       ],
       { kind: 'found', term: 1 },
     ],
-    ['waits for the address of a leader', 3, [old('z', 3)], { kind: 'wait' }],
+    ["waits until the leader's address is known", 3, [old('z', 3)], { kind: 'wait' }],
     [
-      'has nothing to do with another cluster',
+      'detects peers that belong to another cluster',
       3,
       [{ ...fresh(), clusterId: 5 }],
       { kind: 'foreign', clusterId: 5 },

@@ -1,24 +1,24 @@
 import { assert } from '@kubelab/component-base';
 import type { ClusterDescription } from '../../wire.ts';
 
-/** The next step of a member that starts without data, as decided from the other members' answers so far. */
+/** The next step of a member that starts without data, based on the other members' responses so far. */
 export type JoinStep =
   | { readonly kind: 'wait' }
-  /** No member has data: found the cluster, and vote in no election up to `term`. */
+  /** No member has data: bootstrap the cluster, and do not vote in any term up to `term`. */
   | { readonly kind: 'found'; readonly term: number }
-  /** The cluster exists: ask its leader to be let in. */
+  /** The cluster exists: ask its leader to join. */
   | { readonly kind: 'join'; readonly leader: string; readonly urls: readonly string[] }
   | { readonly kind: 'foreign'; readonly clusterId: number };
 
 /**
- * Decides how a member without data begins. By itself it cannot tell whether it is new or has lost its data; only the other members can.
+ * Decides how a member without data starts. Only the other members can tell whether it is new or has lost its data.
  *
- * If one of them has data, the leader decides. Otherwise the cluster is founded as soon as a majority of the members is new, because then
- * no earlier decision can exist that enough members still know. A member that has just founded the cluster counts as new only if it asked
- * this member before doing so (`hasAsked`). Otherwise the others may have decided something together with this member, before it lost its
- * data. If all members answer and none has data, this does not matter.
+ * If any of them has data, the leader decides. Otherwise the cluster is bootstrapped as soon as a majority of the members is new, because
+ * no quorum can then remember an earlier decision. A member that has just bootstrapped counts as new only if it asked this member first
+ * (`hasAsked`). If it did not, the cluster may have committed entries with this member before it lost its data. That does not matter if all
+ * members respond and none has data.
  * Invariants
- *   CONF-7  a cluster is founded only by a majority without data, none of which knows of a member with data
+ *   CONF-7  a cluster is bootstrapped only by a majority without data, none of which knows of a member with data
  */
 export function nextJoinStep(
   clusterId: number,
@@ -41,7 +41,7 @@ export function nextJoinStep(
   return { kind: 'found', term: Math.max(1, ...answers.map(({ term }) => term)) };
 }
 
-/** Follows the answer with the highest term, because it names the newest leader. */
+/** Follows the response with the highest term, because it names the newest leader. */
 export function stepByLeader(answers: readonly ClusterDescription[]): JoinStep {
   const [newest] = answers.filter(({ leader }) => leader !== '').sort((a, b) => b.term - a.term);
   if (newest === undefined) return { kind: 'wait' };

@@ -19,7 +19,7 @@ export function changeEntry(
   return { ...at, type: 'conf-change', data: encodeConfChange(confChangeOf(proposed)) };
 }
 
-/** Returns undefined for an entry by which Raft leaves a joint configuration. */
+/** Returns undefined for an entry that leaves a joint configuration. */
 export function proposedChange(entry: Entry): ProposedChange | undefined {
   const { context } = decodeConfChange(entry.data);
   return context === '' ? undefined : (JSON.parse(context) as ProposedChange);

@@ -4,7 +4,7 @@ import { memberRecord } from '../../testing/member-record.ts';
 import { type Connections, checkAdd, checkInSync, checkPromote, checkRemove } from './member-checks.ts';
 import { ReplicatedMembers } from './replicated-members.ts';
 
-/** Makes a cluster whose member `1` is asked. An upper-case name means started, `*` a learner. */
+/** Creates a cluster in which member `1` handles the request. `-` marks a member that has not started, and `*` a learner. */
 function cluster(...members: string[]): ReplicatedMembers {
   return new ReplicatedMembers(
     members.map((word) => {
@@ -14,7 +14,7 @@ function cluster(...members: string[]): ReplicatedMembers {
   );
 }
 
-/** Makes the connections: `2` has been connected for long, `2~` for a second; members that are not named are not connected. */
+/** Describes the connections: `2` has been connected for a long time, and `2~` for a second. Other members are not connected. */
 function connected(...words: string[]): Connections {
   const since = new Map(words.map((word) => [word.replace('~', ''), word.includes('~') ? 99_000 : 1000]));
   return { self: '1', nowMs: 100_000, activeSinceMs: (raftId) => since.get(raftId) };
@@ -32,29 +32,41 @@ function outcome(check: () => void): string {
   }
 }
 
-describe('strict reconfiguration, as etcd has it', () => {
+describe("etcd's strict reconfiguration checks", () => {
   const adds: readonly [string, ReplicatedMembers, boolean, Connections, string][] = [
-    ['a member alone may grow', cluster('1'), false, connected(), 'ok'],
-    ['two may, when they are connected', cluster('1', '2'), false, connected('2'), 'ok'],
-    ['two may not, when they are not', cluster('1', '2'), false, connected(), unhealthy],
-    ['nor when they have only just met', cluster('1', '2'), false, connected('2~'), unhealthy],
+    ['allowed in a single-member cluster', cluster('1'), false, connected(), 'ok'],
+    ['allowed with two connected members', cluster('1', '2'), false, connected('2'), 'ok'],
+    ['rejected with two disconnected members', cluster('1', '2'), false, connected(), unhealthy],
     [
-      'three with one away may not: with a fourth it takes three',
+      'rejected with two members that have only just connected',
+      cluster('1', '2'),
+      false,
+      connected('2~'),
+      unhealthy,
+    ],
+    [
+      'rejected with one of three members down, because four members need a quorum of three',
       cluster('1', '2', '3'),
       false,
       connected('2'),
       unhealthy,
     ],
-    ['not even a learner', cluster('1', '2', '3'), true, connected('2'), unhealthy],
-    ['four with one away may', cluster('1', '2', '3', '4'), false, connected('2', '3'), 'ok'],
     [
-      'two, one of which never started: no voter',
+      'a learner is rejected too with one of three members down',
+      cluster('1', '2', '3'),
+      true,
+      connected('2'),
+      unhealthy,
+    ],
+    ['allowed with one of four members down', cluster('1', '2', '3', '4'), false, connected('2', '3'), 'ok'],
+    [
+      'a voter is rejected if one of two members never started',
       cluster('1', '2-'),
       false,
       connected(),
       `etcdserver: ${few}`,
     ],
-    ['learners count for nothing', cluster('1', '2*'), false, connected(), 'ok'],
+    ['learners are not counted', cluster('1', '2*'), false, connected(), 'ok'],
   ];
   for (const [name, members, isLearner, connections, want] of adds) {
     test(`adding: ${name}`, () =>
@@ -65,14 +77,38 @@ describe('strict reconfiguration, as etcd has it', () => {
   }
 
   const removals: readonly [string, ReplicatedMembers, string, Connections, string][] = [
-    ['the last member stays', cluster('1'), '1', connected(), `etcdserver: ${few}`],
-    ['a learner may always go', cluster('1', '2*'), '2', connected(), 'ok'],
-    ['one that is down may go', cluster('1', '2', '3'), '3', connected('2'), 'ok'],
-    ['one that is up may go when all are', cluster('1', '2', '3'), '3', connected('2', '3'), 'ok'],
-    ['not when another is down', cluster('1', '2', '3'), '2', connected('2'), unhealthy],
-    ['nor the one that is asked', cluster('1', '2', '3'), '1', connected('2'), unhealthy],
-    ['what never started goes first', cluster('1', '2', '3-'), '2', connected('2'), `etcdserver: ${few}`],
-    ['a stranger is found out later', cluster('1'), '7', connected(), 'ok'],
+    ['rejected for the last member', cluster('1'), '1', connected(), `etcdserver: ${few}`],
+    ['always allowed for a learner', cluster('1', '2*'), '2', connected(), 'ok'],
+    ['allowed for a member that is down', cluster('1', '2', '3'), '3', connected('2'), 'ok'],
+    [
+      'allowed for a running member if all members are running',
+      cluster('1', '2', '3'),
+      '3',
+      connected('2', '3'),
+      'ok',
+    ],
+    [
+      'rejected for a running member if another one is down',
+      cluster('1', '2', '3'),
+      '2',
+      connected('2'),
+      unhealthy,
+    ],
+    [
+      'rejected for the member that handles the request if another one is down',
+      cluster('1', '2', '3'),
+      '1',
+      connected('2'),
+      unhealthy,
+    ],
+    [
+      'rejected for a started member if another one never started',
+      cluster('1', '2', '3-'),
+      '2',
+      connected('2'),
+      `etcdserver: ${few}`,
+    ],
+    ['an unknown member is left to a later check', cluster('1'), '7', connected(), 'ok'],
   ];
   for (const [name, members, raftId, connections, want] of removals) {
     test(`removing: ${name}`, () =>
@@ -93,7 +129,7 @@ describe('strict reconfiguration, as etcd has it', () => {
     );
   });
 
-  test('promoting: a learner must have nine tenths of what the leader has', () => {
+  test("promoting: a learner must have 90 % of the leader's log", () => {
     const notReady = 'etcdserver: can only promote a learner member which is in sync with leader';
     assert.equal(
       outcome(() => checkInSync(90, 100)),

@@ -5,7 +5,7 @@ import type { MemberRecord, ReplicatedMembers } from './replicated-members.ts';
 export interface Connections {
   readonly self: string;
   readonly nowMs: number;
-  /** The time since when messages reach that member; undefined while they do not. */
+  /** The time since which that member has been reachable; undefined while it is not. */
   readonly activeSinceMs: (raftId: string) => number | undefined;
 }
 
@@ -28,7 +28,7 @@ export function checkAdd(members: ReplicatedMembers, isLearner: boolean, connect
   }
 }
 
-/** etcd's `mayRemoveMember`: the started ones among the remaining members must be a quorum. */
+/** etcd's `mayRemoveMember`: enough of the remaining members must have started to form a quorum. */
 export function checkRemove(members: ReplicatedMembers, raftId: string, connections: Connections): void {
   if (members.get(raftId)?.isLearner === true) return;
   const voters = members.voters();
@@ -47,7 +47,7 @@ export function checkPromote(members: ReplicatedMembers): void {
     throw new EtcdError('notEnoughStarted');
 }
 
-/** etcd's `isLearnerReady`, decided by the leader. `match` is the last index up to which a member's log is known to agree. */
+/** etcd's `isLearnerReady`, decided by the leader. `match` is the last index up to which a member's log is known to match the leader's. */
 export function checkInSync(learnerMatch: number | undefined, leaderMatch: number): void {
   if (learnerMatch === undefined) throw new EtcdError('memberNotFound');
   if (learnerMatch < leaderMatch * READY_SHARE) throw new EtcdError('learnerNotReady');

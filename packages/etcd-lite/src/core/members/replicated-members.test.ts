@@ -26,28 +26,28 @@ const learner = { isLearner: true };
 const some = (): ReplicatedMembers =>
   new ReplicatedMembers([record('1'), record('2'), record('3', learner)], ['9']);
 
-describe('what changes of members are refused', () => {
+describe('invalid membership changes', () => {
   const cases: readonly [string, MemberChange, string][] = [
     ['CONF-1 adding an id that was removed', add(unstarted('9')), 'member not found'],
-    ['adding an id that is there', add(unstarted('1')), 'member ID already exist'],
+    ['adding an id that exists', add(unstarted('1')), 'member ID already exist'],
     [
       'CONF-2 adding a URL that is taken',
       add(unstarted('4', { peerUrls: ['http://x', 'http://2:2380'] })),
       'Peer URLs already exists',
     ],
     ['a second learner', add(unstarted('4', learner)), 'too many learner members in cluster'],
-    ['promoting a stranger', { kind: 'promote', raftId: '4' }, 'member not found'],
-    ['promoting a removed one', { kind: 'promote', raftId: '9' }, 'member not found'],
+    ['promoting an unknown member', { kind: 'promote', raftId: '4' }, 'member not found'],
+    ['promoting a removed member', { kind: 'promote', raftId: '9' }, 'member not found'],
     ['promoting a voter', { kind: 'promote', raftId: '1' }, 'can only promote a learner member'],
-    ['removing a stranger', { kind: 'remove', raftId: '4' }, 'member not found'],
+    ['removing an unknown member', { kind: 'remove', raftId: '4' }, 'member not found'],
     ['removing twice', { kind: 'remove', raftId: '9' }, 'member not found'],
     [
-      'replacing a stranger',
+      'replacing an unknown member',
       { kind: 'replace', raftId: '4', member: unstarted('5'), learnersMax: 9 },
       'member not found',
     ],
     [
-      'replacing with the URL of a third',
+      "replacing a member using another member's URL",
       {
         kind: 'replace',
         raftId: '1',
@@ -61,12 +61,12 @@ describe('what changes of members are refused', () => {
     test(name, () => assert.throws(() => some().check(change), { details: `etcdserver: ${text}` }));
   }
 
-  test('as many learners as are allowed may be there, and a replaced one does not count', () => {
+  test('accepts learners up to the limit, not counting one that is being replaced', () => {
     some().check(add(unstarted('4', learner), 2));
     some().check({ kind: 'replace', raftId: '3', member: unstarted('4', learner), learnersMax: 1 });
   });
 
-  test('CONF-2 a member may keep its own URL when it moves, and take no other’s', () => {
+  test("CONF-2 an update may keep the member's own URL, but not take another member's", () => {
     const members = some();
     members.update('1', ['http://1:2380', 'http://new']);
     assert.deepEqual(members.get('1')?.peerUrls, ['http://1:2380', 'http://new']);
@@ -75,8 +75,8 @@ describe('what changes of members are refused', () => {
   });
 });
 
-describe('what changes of members do', () => {
-  test('CONF-1 whoever is removed stays removed, and what it says about itself is no news', () => {
+describe('applying membership changes', () => {
+  test('CONF-1 a removed member stays removed, and the attributes that it publishes are ignored', () => {
     const members = some();
     members.apply({ kind: 'remove', raftId: '2' });
     members.publish('2', 'again', ['http://again'], '');
@@ -86,7 +86,7 @@ describe('what changes of members do', () => {
     assert.throws(() => members.apply(add(unstarted('2'))), /CONF-1/);
   });
 
-  test('CONF-8 what another incarnation says about itself under the same id is no news', () => {
+  test('CONF-8 attributes published by another incarnation of the same id are ignored', () => {
     const members = new ReplicatedMembers([record('1')]);
     members.publish('1', 'one', ['http://a'], 'first');
     members.publish('1', 'two', ['http://b'], 'second');
@@ -96,11 +96,11 @@ describe('what changes of members do', () => {
     assert.deepEqual([members.get('1')?.name, members.get('1')?.incarnation], ['three', 'first']);
   });
 
-  test('CONF-2 is an assertion: a change that was not checked ends the process', () => {
+  test('CONF-2 applying an invalid change without checking it fails an assertion', () => {
     assert.throws(() => some().apply(add(unstarted('5', { peerUrls: ['http://1:2380'] }))), /CONF-2/);
   });
 
-  test('a replaced member’s URL goes to the new one, which has no name before it starts', () => {
+  test("a replacement takes over the old member's URL, and has no name until it starts", () => {
     const members = some();
     const member = unstarted('5', { peerUrls: ['http://2:2380'], isLearner: true, autoPromote: true });
     members.apply({ kind: 'replace', raftId: '2', member, learnersMax: 2 });
@@ -119,7 +119,7 @@ describe('what changes of members do', () => {
     );
   });
 
-  test('CONF-3 no change moves more than one voter: Raft needs no joint configuration for it', () => {
+  test('CONF-3 no change affects more than one voter, so Raft needs no joint configuration', () => {
     const conf = confOf(['1', '2', '4'], ['3']);
     const changes: MemberChange[] = [
       add(unstarted('5')),

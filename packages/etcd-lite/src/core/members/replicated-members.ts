@@ -11,11 +11,11 @@ export interface MemberRecord {
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   readonly isLearner: boolean;
-  /** A learner that the leader promotes by itself as soon as it is in sync. */
+  /** A learner that the leader promotes automatically as soon as it is in sync. */
   readonly autoPromote: boolean;
   /**
-   * A random id that the member chose when it started without data. If another incarnation uses the same `raftId`, it has lost the data of
-   * this one, and with it the promises made to others. Empty if unknown.
+   * A random id that the member chose when it started without data. Another incarnation with the same `raftId` has lost this one's data,
+   * including its votes and acknowledged entries. Empty if unknown.
    */
   readonly incarnation: string;
 }
@@ -40,7 +40,7 @@ export type MemberChange =
  * Invariants
  *   CONF-1  an id that was removed never belongs to the cluster again
  *   CONF-2  two members never have a peer URL in common
- *   CONF-8  of each id only the first incarnation takes part (`MemberRecord.incarnation`)
+ *   CONF-8  only the first incarnation of each id participates (`MemberRecord.incarnation`)
  */
 export class ReplicatedMembers {
   readonly #members = new Map<string, MemberRecord>();
@@ -77,10 +77,7 @@ export class ReplicatedMembers {
     return this.all().find((member) => member.peerUrls.some((url) => peerUrls.includes(url)));
   }
 
-  /**
-   * Takes over the attributes that a member publishes when it starts. An id that does not belong to the cluster (any
-   * more) is ignored.
-   */
+  /** Stores the attributes that a member publishes at startup. Ignores ids that are not in the cluster. */
   publish(raftId: string, name: string, clientUrls: readonly string[], incarnation: string): void {
     const member = this.#members.get(raftId);
     if (member === undefined || isAnotherIncarnation(member.incarnation, incarnation)) return;
@@ -162,21 +159,18 @@ export class ReplicatedMembers {
   }
 }
 
-/** CONF-8: whether the two incarnations are known to be different, so that one has lost the other's data. */
+/** CONF-8: whether the two incarnations are known to differ, which means that the member has lost its data. */
 export function isAnotherIncarnation(known: string, claimed: string): boolean {
   return known !== '' && claimed !== '' && known !== claimed;
 }
 
-/**
- * Copies all fields: in a decoded message default values lie in the prototype, where spreading the object would miss
- * them.
- */
+/** Copies each field, because a decoded message keeps default values on its prototype, where a spread would miss them. */
 export function plainRecord(member: MemberRecord): MemberRecord {
   const { raftId, name, peerUrls, clientUrls, isLearner, autoPromote, incarnation } = member;
   return { raftId, name, peerUrls, clientUrls, isLearner, autoPromote, incarnation };
 }
 
-/** The id in the form of etcd's API. */
+/** The id as it appears in etcd's API. */
 export function memberIdOf(raftId: string): number {
   return Number.parseInt(raftId, 16);
 }
@@ -185,7 +179,7 @@ export function raftIdOf(memberId: number | bigint): string {
   return memberId.toString(16);
 }
 
-/** The steps of the change for Raft. The number of voters never changes by more than one, so that quorums overlap. */
+/** Converts the change to Raft's configuration steps. The number of voters changes by at most one, so that quorums overlap. */
 export function stepsOf(change: MemberChange): ConfChangeStep[] {
   switch (change.kind) {
     case 'add':

@@ -43,12 +43,12 @@ export function entryKey(version: KeyVersion): Buffer {
   return revisionBytes({ main: modRevision, sub, isTombstone: isTombstone(version) });
 }
 
-/** A deletion's value holds the deleted key only, since its revision is in the entry's key. */
+/** A deletion's value contains only the deleted key, because the revision is in the entry's key. */
 export function entryValueSize(version: KeyVersion): number {
   return isTombstone(version) ? bytesFieldSize(version.history.text.length) : version.wireLength;
 }
 
-/** Writes the key and directly after it the value. */
+/** Writes the key, immediately followed by the value. */
 export function writeEntry(version: KeyVersion, target: Buffer, offset: number): void {
   writeRevision(target, offset, version.modRevision, version.sub);
   const at = offset + REVISION_BYTES;

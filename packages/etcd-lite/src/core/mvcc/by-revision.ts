@@ -1,19 +1,15 @@
 import type { KeyHistory, KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
 
-/**
- * Work between two yields: histories visited, versions sorted, versions merged. Small enough that other requests
- * hardly notice it.
- */
+/** The work between two yields: histories visited, or versions sorted or merged. It is small enough not to delay other requests. */
 const SLICE_KEYS = 128;
 const RUN_VERSIONS = 1024;
 const SLICE_VERSIONS = 4096;
 
 /**
- * Returns the versions that `select` picks from each key's history, in the order in which they were written. The
- * store is ordered by key, so they have to be sorted. The generator yields now and then, so that other work can go
- * on. Compaction waits until the last key has been visited; `select` has to leave out versions that are newer than
- * the first step.
+ * Returns the versions that `select` picks from each key's history, in the order in which they were written. The store is ordered by key,
+ * so they have to be sorted. The generator yields periodically, so that other work can run. Compaction waits until the last key has been
+ * visited; `select` must omit versions written after the generator started.
  */
 export function* versionsByRevision(
   store: MvccStore,

@@ -56,7 +56,7 @@ function found(tree: CountedTree<Entry>, start: string, end: string): Entry[] {
 }
 
 describe('the counted tree', () => {
-  test('TREE-1 TREE-2 it finds and counts what a sorted list would, after any inserts and deletions', () => {
+  test('TREE-1 TREE-2 lookups and counts match a sorted list after any inserts and deletions', () => {
     fc.assert(
       fc.property(fc.array(action, { minLength: 1, maxLength: 200 }), keys, keys, (actions, start, end) => {
         const tree = new CountedTree<Entry>(({ isCounted }) => isCounted);
@@ -89,7 +89,7 @@ describe('the counted tree', () => {
     );
   });
 
-  test('a visit ends when the visitor has enough', () => {
+  test('a traversal stops when the visitor returns false', () => {
     const tree = new CountedTree<number>(() => true);
     for (let n = 0; n < 1000; n++) tree.insert(String(n).padStart(4, '0'), n);
     const seen: number[] = [];

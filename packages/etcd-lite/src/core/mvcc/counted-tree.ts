@@ -1,7 +1,8 @@
 import type { KeyText } from './keys.ts';
 
 /**
- * Maximum of entries in a leaf and of children in a branch. A larger one means fewer levels, but more entries to move for each insertion.
+ * The maximum number of entries in a leaf or children in a branch. A larger value means fewer levels, but more entries to move per
+ * insertion.
  */
 const WIDTH_MAX = 64;
 
@@ -9,13 +10,13 @@ interface Leaf<V> {
   readonly isLeaf: true;
   readonly keys: KeyText[];
   readonly values: V[];
-  /** Number of counting entries below this node. */
+  /** The number of counted entries below this node. */
   count: number;
 }
 
 interface Branch<V> {
   readonly isLeaf: false;
-  /** `keys[i]` is not greater than any key below `children[i]`, and greater than all below the one before. */
+  /** `keys[i]` is at most the smallest key under `children[i]`, and greater than every key under the previous child. */
   readonly keys: KeyText[];
   readonly children: Node<V>[];
   count: number;
@@ -26,14 +27,13 @@ type Node<V> = Leaf<V> | Branch<V>;
 const newLeaf = <V>(): Leaf<V> => ({ isLeaf: true, keys: [], values: [], count: 0 });
 
 /**
- * A B+tree whose branches know how many entries below them count, so that a range can be counted without visiting its
- * entries: a page of 500 keys also reports how many keys the whole range has.
+ * A B+tree in which each branch stores the number of counted entries below it, so that a range can be counted without visiting its entries.
+ * This matters because a page of 500 keys also reports the number of keys in the whole range.
  *
- * The owner decides which entries count: `counts` answers for one entry, and `recount` must be called when the answer
- * has changed.
+ * The owner decides which entries are counted: `counts` decides for one entry, and `recount` must be called when that result changes.
  * Invariants
  *   TREE-1  keys ascend, within and across leaves
- *   TREE-2  each node's count is that of the counting entries below it
+ *   TREE-2  each node's count equals the number of counted entries below it
  */
 export class CountedTree<V> {
   readonly #counts: (value: V) => boolean;
@@ -81,7 +81,7 @@ export class CountedTree<V> {
     this.#splitWhereFull(node, path, isLast);
   }
 
-  /** To be called when the entry of `key` has started (1) or stopped (-1) to count. */
+  /** Call this when the entry for `key` starts (1) or stops (-1) being counted. */
   recount(key: KeyText, change: 1 | -1): void {
     let node = this.#root;
     const isLast = key === this.#last;
@@ -112,7 +112,7 @@ export class CountedTree<V> {
     this.#removeWhereEmpty(node, path);
   }
 
-  /** Number of counting entries with `start <= key < end`. */
+  /** Number of counted entries with `start <= key < end`. */
   count(start: KeyText, end: KeyText): number {
     return start < end ? this.#countBelow(end) - this.#countBelow(start) : 0;
   }
@@ -127,7 +127,7 @@ export class CountedTree<V> {
     else for (const child of node.children) yield* this.values(child);
   }
 
-  /** Number of counting entries with keys less than `key`. */
+  /** Number of counted entries with keys less than `key`. */
   #countBelow(key: KeyText): number {
     let node = this.#root;
     let count = 0;
@@ -175,7 +175,7 @@ export class CountedTree<V> {
     return right;
   }
 
-  /** Nodes are removed when they are empty, and never merged, because new keys mostly appear where others were. */
+  /** Empty nodes are removed, but nodes are never merged, because new keys mostly appear where old ones were deleted. */
   #removeWhereEmpty(emptied: Node<V>, path: Branch<V>[]): void {
     let node = emptied;
     while (node.keys.length === 0) {

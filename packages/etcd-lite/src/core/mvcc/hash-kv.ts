@@ -15,10 +15,9 @@ export interface KeyValueHash {
 const BUCKET = Buffer.from('key');
 
 /**
- * etcd's `HashKV`: CRC-32C over the name of the bucket and all its entries up to the revision, in the order of
- * revisions. Members with the same compacted revision have the same hash, and so has a real etcd: of the versions
- * that compaction has left, only those count that a compaction at the requested revision would leave too. Yields now
- * and then. Throws if the revision is compacted or in the future.
+ * etcd's `HashKV`: CRC-32C over the bucket name and all entries up to the revision, in revision order. Members with the same compacted
+ * revision get the same hash, and so does a real etcd. Of the versions that survived compaction, it includes only those that would also
+ * survive a compaction at the requested revision. Yields periodically. Throws if the revision is compacted or in the future.
  */
 export function* hashKv(store: MvccStore, revision: number): Generator<undefined, KeyValueHash> {
   const { compactRevision } = store;
@@ -37,16 +36,15 @@ export function* hashKv(store: MvccStore, revision: number): Generator<undefined
 }
 
 /**
- * Selects the versions that count. Of the versions up to the compacted revision these are the ones that compaction
- * leaves: the newest of each key, unless it is a deletion, and only if it is still the newest at the revision of the
- * hash. If no key is alive at that revision, etcd's rule leaves out nothing.
+ * Selects the versions to hash. At or below the compacted revision, that is the newest version of each key, unless it is a deletion or has
+ * been replaced by the requested revision. As in etcd, nothing is omitted if no key exists at the requested revision.
  */
 function* selectVersions(store: MvccStore, hashRevision: number) {
   const { compactRevision } = store;
-  /** Versions that compaction has left, but that were replaced or deleted up to the revision of the hash. */
+  /** Versions that survived compaction, but were replaced or deleted by the requested revision. */
   const replaced: KeyVersion[] = [];
   let isAnyAlive = false;
-  /** The versions that count as long as any key is alive. */
+  /** The versions to hash, provided that at least one key exists. */
   const counted = yield* versionsByRevision(store, (history) => {
     const known = history.keptAt(compactRevision).filter(({ modRevision }) => modRevision <= hashRevision);
     const later = known.filter(({ modRevision }) => modRevision > compactRevision);

@@ -23,7 +23,7 @@ const keyValue = fc.record({
   lease: fc.oneof(count, fc.bigInt(2n ** 53n, 2n ** 63n - 1n), fc.integer({ max: -1 })),
 });
 
-test('a version lies in memory as protobuf has it, and is read back from there', () => {
+test('a version is stored as protobuf and can be read back', () => {
   const slabs = new Slabs();
   fc.assert(
     fc.property(keyValue, (generated) => {
@@ -42,7 +42,7 @@ test('a version lies in memory as protobuf has it, and is read back from there',
   );
 });
 
-test('what is no key with its value is refused', () => {
+test('rejects bytes that are not a valid KeyValue', () => {
   for (const wrong of ['', '0a', '0a0161ff', '0a0561', '2a0161', '0a01611080808080808080808080808001'])
     assert.throws(() => readKeyValue(Buffer.from(wrong, 'hex')), RangeError);
 });

@@ -23,8 +23,8 @@ type Numbers = WireNumbers & Pick<VersionRecord, 'sub'>;
 /**
  * One change of one key. `version` 0 is a deletion (a tombstone), which has a key and a revision and nothing else.
  *
- * It is kept in a slab, encoded as the `mvccpb.KeyValue` that clients get: answers, events and checkpoints copy these
- * bytes, which is much cheaper than encoding them each time. `key` and `value` are made on request.
+ * It is kept in a slab, encoded as the `mvccpb.KeyValue` that clients get: answers, events and checkpoints copy these bytes, which is much
+ * cheaper than encoding them each time. `key` and `value` are decoded on demand.
  */
 export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   readonly history: KeyHistory;
@@ -92,7 +92,7 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   }
 
   /**
-   * Makes a version from bytes that are already in `slab`, at the place that `wire` gives. Throws a `RangeError` if they are not a valid
+   * Creates a version from bytes that are already in `slab`, at the position in `wire`. Throws a `RangeError` if they are not a valid
    * `KeyValue`.
    */
   static adopt(history: KeyHistory, wire: WireKeyValue, sub: number, slab: Slab): KeyVersion {
@@ -116,7 +116,7 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
     return this.#slab.bytes.subarray(this.#at, this.#at + this.#length);
   }
 
-  /** A slice of the slab. Read or copy it at once; the slab may be reused later. */
+  /** A slice of the slab. Read or copy it immediately; the slab may be reused later. */
   get value(): Uint8Array {
     const end = this.#at + this.#length - numberFieldSize(this.lease);
     return this.#slab.bytes.subarray(end - this.#valueLength, end);
@@ -148,10 +148,10 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
     this.#at = slab.used;
   }
 
-  /** To be called when the version was removed from its history. */
+  /** Called when the version was removed from its history. */
   release(slabs: Slabs): void {
     this.#isGone = true;
-    // Its slab still lists it. With this link it would keep an older slab in memory, and that one the next, back through all history.
+    // The slab still references this version. Keeping the link would keep an older slab alive, and through it all earlier ones.
     this.previous = undefined;
     slabs.release(this.#slab, this.#length);
   }
@@ -162,8 +162,8 @@ export function isTombstone(version: { readonly version: Int64 }): boolean {
 }
 
 /**
- * All versions that are kept of one key, as a chain from the newest back. Most keys have one or two versions, and a
- * chain costs nothing but the links.
+ * All retained versions of one key, as a linked list from newest to oldest. Most keys have one or two versions, so a list is the cheapest
+ * structure.
  */
 export class KeyHistory {
   readonly text: KeyText;
@@ -235,8 +235,8 @@ export class KeyHistory {
 }
 
 /**
- * Reads at `revision` see the newest version up to it. A tombstone is not needed for that, except if it is of this
- * very revision: a watch may start here and must see the deletion.
+ * A read at `revision` needs the newest version at or before it. A tombstone is only needed if it has exactly this revision, because a
+ * watch may start there and must see the deletion.
  */
 function isNeededAt(newest: KeyVersion, revision: number): boolean {
   return !isTombstone(newest) || newest.modRevision === revision;

@@ -60,7 +60,7 @@ class Model {
 
 describe('the versioned store', () => {
   for (let seed = 1; seed <= 20; seed++) {
-    test(`MVCC-1 MVCC-2 MVCC-3 it agrees with a model that copies everything, compaction included (seed ${seed})`, () => {
+    test(`MVCC-1 MVCC-2 MVCC-3 matches a naive model, including compaction (seed ${seed})`, () => {
       const random = seededRandom(seed);
       const store = new MvccStore();
       const model = new Model();
@@ -90,7 +90,7 @@ describe('the versioned store', () => {
     });
   }
 
-  test('reading a compacted or a future revision is refused', () => {
+  test('reading a compacted or a future revision is rejected', () => {
     const store = new MvccStore();
     put(store, 'a', '1');
     put(store, 'a', '2');
@@ -125,7 +125,7 @@ describe('the versioned store', () => {
     );
   });
 
-  test('compaction of a key with many versions takes as long as there are versions, not that squared', () => {
+  test('compacting a key takes linear time in its number of versions', () => {
     const store = new MvccStore();
     for (let i = 0; i < 60_000; i++) {
       const txn = store.begin();
@@ -135,11 +135,11 @@ describe('the versioned store', () => {
     store.compact(30_000);
     const startMs = performance.now();
     while (store.sweep());
-    assert.ok(performance.now() - startMs < 2000, 'it took 7 s once');
+    assert.ok(performance.now() - startMs < 2000, 'compaction is too slow');
     assert.equal(store.changesSince(30_000).log.length, 30_002);
   });
 
-  test('a key may have more versions than a call can have arguments', () => {
+  test('a key may have more versions than JavaScript allows arguments in a call', () => {
     const store = new MvccStore();
     for (let i = 0; i < 150_000; i++) {
       const txn = store.begin();
@@ -152,7 +152,7 @@ describe('the versioned store', () => {
     assert.equal(step.value.length, 150_000);
   });
 
-  test('compaction gives the space of what nobody can read any more back', () => {
+  test('compaction frees the space of unreadable versions', () => {
     const store = new MvccStore();
     for (let i = 0; i < 100; i++) put(store, 'a', 'x'.repeat(100));
     const gone = put(store, 'b', 'y'.repeat(100));
@@ -166,7 +166,7 @@ describe('the versioned store', () => {
     assert.ok(gone > 0);
   });
 
-  test('a sweep waits for whoever walks the store', () => {
+  test('a sweep waits until a walk of the store has finished', () => {
     const store = new MvccStore();
     put(store, 'a', '1');
     put(store, 'a', '2');
@@ -181,7 +181,7 @@ describe('the versioned store', () => {
   });
 });
 
-test('bury and writeRevision, of commit 944ecd7, still delete a key', () => {
+test('the deprecated bury and writeRevision still delete a key', () => {
   const store = new MvccStore();
   const written = put(store, 'a', '1');
   const revision = store.begin().writeRevision;

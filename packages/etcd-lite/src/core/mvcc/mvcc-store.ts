@@ -43,7 +43,7 @@ export class MvccStore {
   #log: KeyVersion[] = [];
   /** Bytes of keys and values of all versions kept. */
   #bytes = 0;
-  /** Number of `walk()` calls under way. Sweeping waits for them. */
+  /** Number of `walk()` calls in progress. Sweeping waits for them. */
   #walkers = 0;
   /** Position in the log that the sweep after a compaction has reached; undefined if no sweep is due. */
   #sweptTo: number | undefined;
@@ -89,7 +89,7 @@ export class MvccStore {
     return { kvs, count };
   }
 
-  /** The index counts today's keys only, so a past revision has to check each key. */
+  /** The index only counts current keys, so a read at a past revision has to check each key. */
   #rangeOfThePast(start: KeyText, end: KeyText, revision: number, limit: number): RangeResult {
     const kvs: KeyVersion[] = [];
     let count = 0;
@@ -105,8 +105,8 @@ export class MvccStore {
   }
 
   /**
-   * One page of a range. Visits at most `keysMax` keys and returns little more than `bytesMax` bytes. `next` is where
-   * the next page begins; undefined if this was the last one. Throws as `range` does.
+   * One page of a range. Visits at most `keysMax` keys and stops soon after `bytesMax` bytes. `next` is where the next page begins;
+   * undefined if this was the last one. Throws as `range` does.
    */
   page(range: KeyRange, revision: number, { keysMax, bytesMax }: PageLimits): Page {
     if (revision > this.#revision) throw new EtcdError('futureRevision');
@@ -201,7 +201,7 @@ export class MvccStore {
     return { log: this.#log, start: firstAtLeast(this.#log, from) };
   }
 
-  /** Walks all histories in key order, in slices between which other work may go on. */
+  /** Walks all histories in key order, in slices between which other work may run. */
   *walk(sliceKeys: number): Generator<readonly KeyHistory[]> {
     this.#walkers++;
     try {
@@ -226,7 +226,7 @@ export class MvccStore {
     return this.#index.values();
   }
 
-  /** Makes a store with this content. `versions` may have the keys in any order, but those of one key in ascending order of revisions. */
+  /** Creates a store with this content. `versions` may have the keys in any order, but those of one key in ascending order of revisions. */
   static restore(
     revision: number,
     compactRevision: number,
@@ -256,7 +256,11 @@ export class MvccStore {
       finish: (revision: number, compactRevision: number): MvccStore => {
         log = log.filter(({ modRevision }) => modRevision >= compactRevision);
         store.#log = log.sort((a, b) => a.modRevision - b.modRevision || a.sub - b.sub);
-        assert((log.at(-1)?.modRevision ?? 0) <= revision, 'MVCC-2', 'a version from beyond the revision');
+        assert(
+          (log.at(-1)?.modRevision ?? 0) <= revision,
+          'MVCC-2',
+          "a version is newer than the store's revision",
+        );
         store.#revision = revision;
         store.#compactRevision = compactRevision;
         return store;
@@ -264,7 +268,7 @@ export class MvccStore {
     };
   }
 
-  /** True while a `walk()` is under way; sweeping waits for it. */
+  /** True while a `walk()` is in progress; sweeping waits for it. */
   get isWalked(): boolean {
     return this.#walkers > 0;
   }
@@ -272,10 +276,7 @@ export class MvccStore {
     return this.#sweptTo !== undefined || this.#slabs.isSparse;
   }
 
-  /**
-   * Does a small part of the work that compactions have left. Returns false if there is nothing to do, or while a
-   * `walk()` is under way.
-   */
+  /** Does a small part of the cleanup after a compaction. Returns false if there is nothing to do, or while a `walk()` is in progress. */
   sweep(): boolean {
     if (this.#walkers > 0) return false;
     if (this.#sweptTo !== undefined) this.#sweepLog(this.#sweptTo);
@@ -294,7 +295,7 @@ export class MvccStore {
     const end = Math.min(upTo, from + SWEEP_CHANGES);
     for (let at = from; at < end; at++) {
       const version = this.#log[at];
-      // If the version is no longer kept, its key was handled already. So a key with many versions is handled once.
+      // If the version was already dropped, its key has been handled, so a key with many versions is only handled once.
       if (version?.isKept() === true) this.#forget(version.history, revision);
     }
     this.#sweptTo = end;

@@ -71,8 +71,8 @@ function whole({ header, more = false, count, kvs = [] }: Init<RangeResponse>): 
   return { revision: header?.revision, more, count, kvs: kvs.map(plain) };
 }
 
-describe('a range in parts', () => {
-  test('is what Range answers, for any range, limit and revision', () => {
+describe('a streamed range', () => {
+  test('equals the Range response for any range, limit and revision', () => {
     const store = filled();
     const key = fc.constantFrom('k', 'k00', 'k00150', 'k02999', 'k9', 'a', 'k00007');
     const given = fc.record({
@@ -92,7 +92,7 @@ describe('a range in parts', () => {
     );
   });
 
-  test('comes in several parts, none of them large, but for a key that is large alone', () => {
+  test('is split into small parts, except for a single large key', () => {
     const store = filled();
     put(store, 'k00500', Buffer.alloc(1_000_000));
     const parts = [...rangeParts(store, request({}))];
@@ -103,7 +103,7 @@ describe('a range in parts', () => {
     assert.deepEqual(merged(rangeParts(store, single)), whole(executeRange(store, single)));
   });
 
-  test('is of one revision, whatever is written between two parts', () => {
+  test('is read at one revision, regardless of writes between parts', () => {
     const store = filled();
     const expected = whole(executeRange(store, request({})));
     function* disturbed(): Generator<Init<RangeResponse>> {
@@ -117,7 +117,7 @@ describe('a range in parts', () => {
     assert.deepEqual(merged(disturbed()), expected);
   });
 
-  test('ends with an error when its revision is compacted meanwhile, or is none', () => {
+  test('fails if its revision is compacted during the stream or does not exist', () => {
     const store = filled();
     const parts = rangeParts(store, request({}));
     parts.next();
@@ -127,7 +127,7 @@ describe('a range in parts', () => {
     assert.throws(() => [...rangeParts(store, request({ revision: 9999 }))], /future revision/);
   });
 
-  test("what needs all keys at once is not implemented, in etcd's words", () => {
+  test("rejects options that need all keys at once with etcd's Unimplemented errors", () => {
     const descending = request({ sortOrder: SortOrder.DESCEND });
     const byVersion = request({ sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VERSION });
     for (const asked of [descending, byVersion]) {

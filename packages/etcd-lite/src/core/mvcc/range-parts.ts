@@ -7,7 +7,7 @@ import { hasFilters, hasKeyOrder, withoutValue } from './range.ts';
 /** Limits of one part, small enough that encoding it does not delay other requests. */
 const PART = { keysMax: 1000, bytesMax: 128 * 1024 } as const;
 
-/** Refuses requests whose answer needs all keys at once, with etcd's texts. */
+/** Rejects requests whose answer needs all keys at once, with etcd's messages. */
 export function checkRangeStream(request: RangeRequest): void {
   if (!hasKeyOrder(request))
     throw new RpcError(StatusCode.UNIMPLEMENTED, 'RangeStream does not support custom sort orders');
@@ -16,9 +16,9 @@ export function checkRangeStream(request: RangeRequest): void {
 }
 
 /**
- * Yields the answer of Range in parts, all of one revision: the requested one, or the newest at the first step. The
- * store may change between two parts. As in etcd, header, `more` and `count` come with the last part, and a
- * compaction beyond the revision ends the answer with `compacted`.
+ * Yields a Range response in parts, all at one revision: the requested one, or the newest when the stream starts. The store may change
+ * between parts. As in etcd, the last part carries the header, `more` and `count`, and a compaction past the revision ends the stream with
+ * `compacted`.
  */
 export function* rangeParts(store: MvccStore, request: RangeRequest): Generator<Init<RangeResponse>> {
   const { keysOnly, countOnly } = request;

@@ -18,8 +18,7 @@ export interface RangeSource {
 
 /** etcd's Range on any source. Throws `compacted` or `futureRevision`. */
 export function executeRange(source: RangeSource, request: RangeRequest): Init<RangeResponse> {
-  // One key more than the limit shows whether there are more. Sorting and filters need all matches; a mere count
-  // needs none.
+  // Fetching one key more than the limit shows whether there are more. Sorting and filters need all matches, and a count needs none.
   const isCutEarly = hasKeyOrder(request) && !hasFilters(request);
   const wanted = Number(request.limit);
   const limit = request.countOnly ? 1 : isCutEarly && wanted > 0 ? wanted + 1 : 0;
@@ -43,7 +42,7 @@ export function withoutValue(kv: KeyVersion): KeyValue {
   return { key, createRevision, modRevision, version, value: EMPTY_BYTES, lease };
 }
 
-/** As in etcd, a request without an order is cut by key, even if the result is then sorted by another target. */
+/** As in etcd, without a sort order the limit is applied in key order, even if the result is then sorted by another target. */
 export function hasKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {
   return sortOrder === SortOrder.NONE || (sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND);
 }

@@ -40,7 +40,7 @@ class Block implements Tenant {
   }
 }
 
-test('what stays keeps its bytes, and slabs do not stay for a few leftovers', () => {
+test('live data keeps its bytes, and nearly empty slabs are freed', () => {
   const slabs = new Slabs();
   const random = seededRandom(1);
   const blocks = Array.from({ length: 5000 }, (_, i) => new Block(slabs, 100 + random.int(1000), i % 256));
@@ -58,7 +58,7 @@ test('what stays keeps its bytes, and slabs do not stay for a few leftovers', ()
   assert.ok(held < 2 * live + 512 * 1024, `${held} bytes for ${live}`);
 });
 
-test('a store reads the same before, while and after it is swept', () => {
+test('a store returns the same data before, during and after a sweep', () => {
   const store = new MvccStore();
   const random = seededRandom(2);
   for (let i = 0; i < 3000; i++) {
@@ -80,7 +80,7 @@ test('a store reads the same before, while and after it is swept', () => {
   assert.equal(store.isSweepDue, false);
 });
 
-test('a store that is written and compacted again and again keeps no slabs of its past', () => {
+test('repeated writes and compactions do not retain old slabs', () => {
   const slabsInMemory = () => queryObjects(Slab, { format: 'count' });
   const before = slabsInMemory();
   const store = new MvccStore();

@@ -7,7 +7,7 @@ export interface Tenant {
   moveTo(slab: Slab): void;
 }
 
-/** A piece of memory that many small things share. */
+/** A block of memory that many small values share. */
 export class Slab {
   readonly bytes: Buffer;
   used = 0;
@@ -28,15 +28,15 @@ export class Slab {
 }
 
 const SLAB_BYTES = 256 * 1024;
-/** Larger items get memory of their own. */
+/** Larger items get their own slab. */
 const SHARED_BYTES_MAX = 32 * 1024;
 
 /**
- * Memory for the store's content, outside of the JavaScript heap. A Buffer for each value would cost several hundred
- * bytes beside its content, and time of the garbage collector; within a slab it costs two numbers.
+ * Memory for the store's content, outside the JavaScript heap. A Buffer per value would cost several hundred bytes of overhead and garbage
+ * collection time, whereas a value in a slab costs two numbers.
  *
- * A slab is freed when nothing in it is needed. A few leftovers would keep a slab that is mostly empty, so these are
- * moved into another one (`moveOne`): slabs stay about half full at least.
+ * A slab is freed when nothing in it is needed. To keep a few remaining values from pinning a nearly empty slab, `moveOne` moves them to
+ * another one, so slabs stay at least about half full.
  */
 export class Slabs {
   #current = new Slab(Buffer.alloc(0));

@@ -1,6 +1,6 @@
 import { type Int64, int64 } from '@kubelab/rpc';
 
-/** Reads protobuf fields in the order in which they are asked for. A missing one is zero or empty. */
+/** Reads protobuf fields in the order in which the caller requests them. A missing field is zero or empty. */
 export class VarintReader {
   readonly #bytes: Uint8Array;
   #at = 0;
@@ -28,12 +28,13 @@ export class VarintReader {
     return this.#varint();
   }
 
-  /** Skips the bytes of a field and returns their number. They end at `at`. */
+  /** Skips a bytes field and returns its length. The field ends at `at`. */
   bytesFieldLength(tag: number): number {
     if (this.#bytes[this.#at] !== tag) return 0;
     this.#at++;
     const length = Number(this.#varint());
-    if (this.#at + length > this.#bytes.length) throw new RangeError('a field beyond the end');
+    if (this.#at + length > this.#bytes.length)
+      throw new RangeError('a field extends past the end of the message');
     this.#at += length;
     return length;
   }

@@ -74,7 +74,7 @@ class World {
 }
 
 describe('watching', () => {
-  test('WATCH-1 a client that stops reading now and then misses nothing and gets nothing twice', () => {
+  test('WATCH-1 a client that pauses occasionally gets every event exactly once', () => {
     for (let seed = 1; seed <= 30; seed++) {
       const random = seededRandom(seed);
       const world = new World();
@@ -99,7 +99,7 @@ describe('watching', () => {
     }
   });
 
-  test('WATCH-1 a long history comes in pieces that never split a revision', () => {
+  test('WATCH-1 a long history is delivered in batches that never split a revision', () => {
     const world = new World();
     for (let i = 0; i < 600; i++) world.write(['a', 'b', 'c']);
     const client = new Client();
@@ -122,7 +122,7 @@ describe('watching', () => {
     assert.deepEqual([client.compactedAt, client.seen], [5, []]);
   });
 
-  test('WATCH-3 a watcher that starts in the future gets nothing from before, whatever happens meanwhile', () => {
+  test('WATCH-3 a watcher that starts at a future revision never gets earlier events', () => {
     const world = new World();
     const client = new Client();
     const watcher = world.watch(client, 5);
@@ -136,7 +136,7 @@ describe('watching', () => {
     assert.deepEqual(client.seen, ['5:a:0']);
   });
 
-  test('after the state was replaced by a newer one, watchers read on from where they were', () => {
+  test('after a snapshot restore, watchers resume where they were', () => {
     const world = new World();
     const client = new Client();
     const late = new Client();

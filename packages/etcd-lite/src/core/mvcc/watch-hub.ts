@@ -29,13 +29,12 @@ const CATCH_UP_CHANGES_MAX = 2000;
 const CATCH_UP_EVENTS_MAX = 500;
 
 /**
- * Delivers changes to watchers. A synced watcher gets each change when it is applied; a watcher that has fallen
- * behind reads the history from where it is. There is no queue for slow clients: the history serves as one.
+ * Delivers changes to watchers. A synced watcher gets each change when it is applied; a watcher that has fallen behind reads the history
+ * from where it is. There is no queue for slow clients: the history serves as one.
  * Invariants
- *   WATCH-1  a watcher gets each matching change exactly once, in revision order, a revision never split over
- *            two deliveries
- *   WATCH-2  a watcher that needs a compacted revision is cancelled: never a gap
- *   WATCH-3  nothing below a watcher's start revision is delivered, even if that lies in the future
+ *   WATCH-1  a watcher gets each matching change exactly once, in revision order, and a revision is never split
+ *   WATCH-2  a watcher that needs a compacted revision is cancelled, so it never sees a gap
+ *   WATCH-3  nothing below a watcher's start revision is delivered, even if that is in the future
  */
 export class WatchHub {
   readonly #store: () => MvccStore;
@@ -101,7 +100,7 @@ export class WatchHub {
     }
   }
 
-  /** Delivers the next piece of history. Returns true if more can follow at once. */
+  /** Delivers the next batch of history. Returns true if more can follow immediately. */
   catchUp(watcher: Watcher): boolean {
     if (!this.#unsynced.has(watcher) || !watcher.sink.isWritable()) return false;
     const store = this.#store();
@@ -132,17 +131,14 @@ export class WatchHub {
     return !isDone;
   }
 
-  /** To be called after the state was replaced by a newer one. All watchers continue from their positions. */
+  /** Called after the state was replaced by a newer one. All watchers continue from their positions. */
   restored(): void {
     const { revision } = this.#store();
     const synced = [...this.#syncedRanges, ...[...this.#syncedKeys.values()].flatMap((set) => [...set])];
     for (const watcher of synced) if (watcher.nextRevision <= revision) this.#fallBehind(watcher);
   }
 
-  /**
-   * To be called before the state is replaced. The position of a synced watcher is not stored while it keeps up, so
-   * it is written down now.
-   */
+  /** Called before the state is replaced. A synced watcher's position is not tracked while it keeps up, so this records it. */
   beforeRestore(): void {
     const next = this.#store().revision + 1;
     const synced = [...this.#syncedRanges, ...[...this.#syncedKeys.values()].flatMap((set) => [...set])];

@@ -14,7 +14,7 @@ export const KEY_VALUE_TAGS = {
 
 export type WireNumbers = Pick<KeyValue, 'createRevision' | 'modRevision' | 'version' | 'lease'>;
 
-/** The place of an encoded `KeyValue` in memory, and its fields except the value. */
+/** The position of an encoded `KeyValue` in memory, and all its fields except the value. */
 export interface WireKeyValue {
   /** Position in the `ArrayBuffer`. */
   readonly at: number;
@@ -37,7 +37,7 @@ export function readKeyValue(bytes: Buffer): WireKeyValue {
   const version = reader.numberField(KEY_VALUE_TAGS.version);
   const valueLength = reader.bytesFieldLength(KEY_VALUE_TAGS.value);
   const lease = reader.int64Field(KEY_VALUE_TAGS.lease);
-  if (!reader.isAtEnd || keyLength === 0) throw new RangeError('not a key with its value');
+  if (!reader.isAtEnd || keyLength === 0) throw new RangeError('not a valid KeyValue');
   const numbers = { createRevision, modRevision, version, lease };
   return { at: bytes.byteOffset, length: bytes.length, key, valueLength, numbers };
 }

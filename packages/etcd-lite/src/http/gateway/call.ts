@@ -39,7 +39,7 @@ export class GatewayCall implements CallInfo {
 
 /**
  * The stream of a call that was made over HTTP. Requests come from the body, and `answers` yields the responses. The end of the body only
- * ends the requests: a watch goes on until the client disconnects.
+ * ends the requests: a watch continues until the client disconnects.
  */
 export class GatewayStream extends GatewayCall implements ServerStream<unknown, unknown> {
   readonly ended: Promise<void>;
@@ -93,7 +93,7 @@ export class GatewayStream extends GatewayCall implements ServerStream<unknown, 
       });
   }
 
-  /** To be called after the last answer. */
+  /** Called after the last response. */
   finish(): void {
     this.#isOver = true;
     this.#wake();
@@ -105,7 +105,7 @@ export class GatewayStream extends GatewayCall implements ServerStream<unknown, 
     this.finish();
   }
 
-  /** Yields all answers in order. If the stream fails, throws after the answers that were written before. */
+  /** Yields all responses in order. If the stream fails, throws after the responses that were written before. */
   async *answers(): AsyncGenerator {
     for (;;) {
       while (this.#waiting.length > 0) {
@@ -121,5 +121,5 @@ export class GatewayStream extends GatewayCall implements ServerStream<unknown, 
   }
 }
 
-/** Number of answers that may wait for a slow client before the handler is asked to pause. */
+/** Number of responses that may wait for a slow client before the handler is asked to pause. */
 const WAITING_MAX = 64;

@@ -28,7 +28,7 @@ const keepAlive = (handler: (stream: Stream) => Promise<void>) =>
   serving('Lease', 'LeaseKeepAlive', { kind: 'bidi', handler });
 
 suite('the gateway', () => {
-  test('requests may come in pieces of any kind', async () => {
+  test('a request body may be split into chunks at any point', async () => {
     const ask = serving('KV', 'Range', {
       kind: 'unary',
       handler: (range: object) => ({ count: 'key' in range ? 3 : 0 }),
@@ -37,14 +37,14 @@ suite('the gateway', () => {
     assert.equal(await textOf(response), '{"count":"3"}');
   });
 
-  test('more than a request may have is refused before it is read', async () => {
+  test('an oversized request is rejected before it is read', async () => {
     const ask = serving('KV', 'Range', { kind: 'unary', handler: () => assert.fail() });
     const response = await ask('/v3/kv/range', { body: ['{"key":"', 'x'.repeat(300)] });
     assert.equal(response.status, 429);
     assert.match(await textOf(response), /received message larger than max \(308 vs\. 200\)/);
   });
 
-  test('metadata and the token come as headers', async () => {
+  test('metadata and the token are read from headers', async () => {
     const seen: (string | undefined)[] = [];
     const ask = serving('KV', 'Range', {
       kind: 'unary',
@@ -59,7 +59,7 @@ suite('the gateway', () => {
     assert.deepEqual(seen, ['true', 't', undefined]);
   });
 
-  test('a stream answers a line for each, and its error last', async () => {
+  test('a stream returns one line per response, and its error last', async () => {
     const ask = keepAlive(async (stream) => {
       for await (const { ID } of stream) {
         if (ID === 3) throw new RpcError(StatusCode.UNAVAILABLE, 'etcdserver: no leader');
@@ -75,7 +75,7 @@ suite('the gateway', () => {
     );
   });
 
-  test('an error before any answer is the answer', async () => {
+  test('an error before the first response becomes the HTTP response', async () => {
     const ask = keepAlive(() => Promise.reject(new RpcError(StatusCode.UNAUTHENTICATED, 'no')));
     const response = await ask('/v3/lease/keepalive', { body: ['{"ID":1}'] });
     assert.equal(response.status, 401);
@@ -84,7 +84,7 @@ suite('the gateway', () => {
     assert.equal(broken.status, 400);
   });
 
-  test('a client that leaves ends the stream, a body that ends does not', async () => {
+  test('a stream ends when the client disconnects, not when the request body ends', async () => {
     const leave = new AbortController();
     let isEnded = false;
     const ask = serving('Watch', 'Watch', {
@@ -104,7 +104,7 @@ suite('the gateway', () => {
     assert.equal(isEnded, true);
   });
 
-  test('a path without a function behind it is not implemented', async () => {
+  test('a path without a handler is unimplemented', async () => {
     const ask = serving('KV', 'Range', { kind: 'unary', handler: () => ({}) });
     const response = await ask('/v3/kv/put', {});
     assert.equal(response.status, 501);

@@ -2,7 +2,7 @@ import type { Metric, Registry } from 'prom-client';
 import { type HttpHandler, onlyGet } from '../message.ts';
 import type { Family } from './family.ts';
 
-/** `/metrics`: etcd's names for what etcd counts too, and Node's own metrics. */
+/** `/metrics`: Node's own metrics, and the store's under etcd's names. */
 export function metricsHandler(families: () => Family[]): HttpHandler {
   let registry: Promise<Registry> | undefined;
   return onlyGet(async () => {
@@ -12,7 +12,7 @@ export function metricsHandler(families: () => Family[]): HttpHandler {
   });
 }
 
-/** Loads the library at the first scrape, because it takes memory that members without a Prometheus do not need. */
+/** Loads the library on the first scrape, so that members that are never scraped do not pay for its memory. */
 async function makeRegistry(families: readonly Family[]): Promise<Registry> {
   const { collectDefaultMetrics, Registry: RegistryClass } = await import('prom-client');
   const registry = new RegistryClass();

@@ -8,7 +8,7 @@ import type { RpcTable } from '../rpc-table.ts';
 import { CLUSTER_VERSION } from '../version.ts';
 import { counter, type Family, gauge, histogram, labelled } from './family.ts';
 
-/** `etcd_server_*`, `etcd_disk_*`, `etcd_network_*`: metrics of the member and its part in the cluster. */
+/** `etcd_server_*`, `etcd_disk_*`, `etcd_network_*`: metrics of the member and its role in the cluster. */
 export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCounts): Family[] {
   const { leadership, counts, options } = member;
   const { reads, proposals, wal, peers } = member.parts;
@@ -24,11 +24,15 @@ export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCou
     gauge('etcd_server_is_learner', 'Whether this member is a learner: 1 if so, else 0.', () =>
       Number(status().isLearner),
     ),
-    counter('etcd_server_leader_changes_seen_total', 'Changes of the leader seen.', () => leadership.changes),
+    counter(
+      'etcd_server_leader_changes_seen_total',
+      'Number of leader changes seen.',
+      () => leadership.changes,
+    ),
     labelled('gauge', 'etcd_server_id', "1 for this member's id, in hexadecimal.", () => [
       { value: 1, labels: { server_id: self } },
     ]),
-    labelled('gauge', 'etcd_server_version', '1 for the version that this member says it is.', () => [
+    labelled('gauge', 'etcd_server_version', '1 for the version that this member reports.', () => [
       { value: 1, labels: { server_version: ETCD_VERSION } },
     ]),
     labelled('gauge', 'etcd_cluster_version', "1 for the cluster's version.", () => [
@@ -46,22 +50,18 @@ export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCou
     ),
     gauge(
       'etcd_server_proposals_pending',
-      'Requests on their way through the log.',
+      'Proposals that are waiting to be applied.',
       () => proposals.pendingCount,
     ),
-    counter(
-      'etcd_server_proposals_failed_total',
-      'Requests that did not get through the log in time.',
-      () => proposals.failedCount,
-    ),
+    counter('etcd_server_proposals_failed_total', 'Proposals that timed out.', () => proposals.failedCount),
     counter(
       'etcd_server_read_indexes_failed_total',
-      'Reads given up for want of a leader that answers.',
+      'Linearizable reads that failed because no leader responded.',
       () => reads.failedCount,
     ),
     counter(
       'etcd_server_slow_read_indexes_total',
-      'Questions to the leader that had to be asked again.',
+      'Read index requests that had to be retried.',
       () => reads.slowCount,
     ),
     counter(
@@ -74,17 +74,19 @@ export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCou
       'Heartbeats of this leader that were late: the process or its disk is overloaded.',
       () => member.parts.node.lateHeartbeats,
     ),
-    gauge('etcd_server_quota_backend_bytes', 'Bytes of keys and values before writes are refused.', () =>
-      options.quotaBytes === NO_QUOTA_BYTES ? 0 : options.quotaBytes,
+    gauge(
+      'etcd_server_quota_backend_bytes',
+      'Size of keys and values in bytes above which writes are rejected.',
+      () => (options.quotaBytes === NO_QUOTA_BYTES ? 0 : options.quotaBytes),
     ),
     ...healthFamilies(health),
     histogram(
       'etcd_disk_wal_fsync_duration_seconds',
-      'From handing a record to the log until it is durable: write and fdatasync.',
+      'Time to write a log record and sync it to disk.',
       () => [[{}, counts.walSync]],
     ),
     gauge('etcd_disk_wal_write_bytes_total', 'Bytes written to the log.', () => wal.writtenBytes),
-    labelled('gauge', 'etcd_network_active_peers', 'Whether messages to that member are taken.', () =>
+    labelled('gauge', 'etcd_network_active_peers', 'Whether that member is accepting messages.', () =>
       [...member.clusterView.others().keys()].map((id) => ({
         value: Number(peers.activeSinceMs(id) !== undefined),
         labels: { Local: self, Remote: id },
@@ -113,8 +115,10 @@ function peerFamilies(peers: PeerTransport): Family[] {
       'Batches of messages to a member that were dropped.',
       each('sendFailures'),
     ),
-    histogram('etcd_network_peer_round_trip_time_seconds', 'Seconds that pings to a member took.', () =>
-      traffic().map(([To, { roundTrips }]) => [{ To }, roundTrips]),
+    histogram(
+      'etcd_network_peer_round_trip_time_seconds',
+      'Round-trip time of pings to a member, in seconds.',
+      () => traffic().map(([To, { roundTrips }]) => [{ To }, roundTrips]),
     ),
   ];
 }
@@ -156,7 +160,7 @@ function callFamilies(rpcs: RpcTable): Family[] {
     labelled('counter', 'grpc_server_started_total', 'RPCs begun.', each('started')),
     labelled('counter', 'grpc_server_msg_received_total', 'Messages received.', each('received')),
     labelled('counter', 'grpc_server_msg_sent_total', 'Messages sent.', each('sent')),
-    labelled('counter', 'grpc_server_handled_total', 'RPCs answered, by status.', function* () {
+    labelled('counter', 'grpc_server_handled_total', 'RPCs completed, by status.', function* () {
       for (const { labels, counts } of rpcs.all()) {
         for (const [code, value] of counts.handled.entries()) {
           if (value !== undefined) yield { value, labels: { ...labels, grpc_code: goName(code) } };
@@ -165,7 +169,7 @@ function callFamilies(rpcs: RpcTable): Family[] {
     }),
     ...(rpcs.isTimed
       ? [
-          histogram('grpc_server_handling_seconds', 'Until an RPC was answered.', function* () {
+          histogram('grpc_server_handling_seconds', 'Time to handle an RPC.', function* () {
             for (const { labels, counts } of rpcs.all())
               if (counts.seconds !== undefined) yield [labels, counts.seconds];
           }),

@@ -25,7 +25,7 @@ export function storeFamilies(member: Member, rpcs: RpcTable): Family[] {
     counter('etcd_mvcc_range_total', 'Ranges read.', () => counts.ranges + (rangeCalls?.handled[0] ?? 0)),
     gauge(
       'etcd_debugging_mvcc_keys_total',
-      'Keys that exist now or in the history kept.',
+      'Keys that exist now or in the retained history.',
       () => machine.store.keyCount,
     ),
     gauge('etcd_debugging_mvcc_current_revision', "The store's revision.", () => machine.store.revision),
@@ -53,7 +53,7 @@ export function storeFamilies(member: Member, rpcs: RpcTable): Family[] {
       'Leases that this leader found expired.',
       () => leases.expiredCount,
     ),
-    histogram('etcd_debugging_lease_ttl_total', 'Seconds that leases were granted for.', () => [
+    histogram('etcd_debugging_lease_ttl_total', 'TTLs of granted leases, in seconds.', () => [
       [{}, counts.leaseTtls],
     ]),
     gauge(

@@ -3,7 +3,7 @@ import type { HttpRequest, HttpResponse } from '../message.ts';
 export interface Asked {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** The body in the pieces in which it arrives. */
+  /** The chunks of the body. */
   readonly body?: readonly string[];
   readonly signal?: AbortSignal;
   readonly isSecure?: boolean;
@@ -24,13 +24,13 @@ export function request(url: string, asked: Asked = {}): HttpRequest {
   };
 }
 
-// Bodies come as they come.
+// Yields the chunks of a body.
 // oxlint-disable-next-line require-await -- bytes have to come asynchronously, and these are there already
 async function* pieces(texts: readonly string[]): AsyncGenerator<Uint8Array> {
   for (const text of texts) yield Buffer.from(text);
 }
 
-/** The complete body of an answer. */
+/** The complete body of a response. */
 export async function textOf({ body }: HttpResponse): Promise<string> {
   if (typeof body === 'string') return body;
   let text = '';

@@ -35,7 +35,7 @@ export interface LocalServices {
 
 /** TTL in seconds of the lease for callers without one, as in etcd's `concurrency.NewSession`. */
 const SESSION_TTL = 60;
-/** The watches here need no progress notices, so the interval is long. */
+/** The watches here need no progress notifications, so the interval is long. */
 const PROGRESS_INTERVAL_MS = 600_000;
 /**
  * Number of responses that may wait for a slow reader. The watch then falls behind, and continues from the history once these have been
@@ -44,8 +44,8 @@ const PROGRESS_INTERVAL_MS = 600_000;
 const WAITING_MAX = 64;
 
 /**
- * A client within the member's own process, which acts for a caller: it has the caller's permissions and ends with the caller's request.
- * Its messages pass through the codecs, so it gets the same answers as a client on the network.
+ * An in-process client that acts on behalf of a caller: it has the caller's permissions and is cancelled with the caller's request. Its
+ * messages pass through the codecs, so it gets the same responses as a network client.
  */
 export class LocalClient {
   readonly #services: LocalServices;
@@ -80,7 +80,7 @@ export class LocalClient {
     return granted.ID;
   }
 
-  /** Watches until the caller has disconnected. Throws if the watch is refused or cancelled. */
+  /** Watches until the caller has disconnected. Throws if the watch is rejected or cancelled. */
   async *watch(createRequest: Init<WatchCreateRequest>): AsyncGenerator<WatchResponse> {
     const { requestSerialize, requestDeserialize, responseSerialize, responseDeserialize } = must(
       etcdServices.Watch['Watch'],

@@ -11,8 +11,8 @@ import {
 } from '@kubelab/rpc/etcd';
 import type { LocalClient } from './local-client.ts';
 
-// Each caller that waits for a lock or an election has a key of its own below its name. The oldest of these keys wins
-// (etcd's client/v3/concurrency).
+// Each caller that waits for a lock or an election has its own key under the lock's or election's name. The oldest key wins, as in etcd's
+// client/v3/concurrency.
 
 /** The common prefix of all keys of the queue. */
 export function queuePrefix(name: Uint8Array): Buffer {

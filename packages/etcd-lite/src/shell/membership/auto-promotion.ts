@@ -15,18 +15,18 @@ export interface AutoPromotionOptions {
   readonly isForAll: boolean;
 }
 
-/** Makes voters of learners that keep up, while this member leads. */
+/** While this member is the leader, promotes learners that have caught up. */
 export class AutoPromotion {
   readonly #options: AutoPromotionOptions;
   #timer: Timer | undefined;
-  /** The commit index at the last check. A learner that has reached it by the next check keeps up. */
+  /** The commit index at the last check. A learner that reaches it by the next check has caught up. */
   #commit = 0;
 
   constructor(options: AutoPromotionOptions) {
     this.#options = options;
   }
 
-  /** To be called when this member has become the leader. */
+  /** Called when this member has become the leader. */
   lead(): void {
     this.stop();
     this.#commit = this.#options.raft.status().commit;
@@ -53,7 +53,7 @@ export class AutoPromotion {
       const ready = wanted.find((learner) => this.#keepsUp(learner));
       this.#commit = raft.status().commit;
       if (ready !== undefined) {
-        log.info('promoting a learner that keeps up', { member: ready.raftId, name: ready.name });
+        log.info('promoting a learner that has caught up', { member: ready.raftId, name: ready.name });
         await changes
           .change({ kind: 'promote', raftId: ready.raftId })
           .catch((err: unknown) => log.warn('promoting failed', { err }));

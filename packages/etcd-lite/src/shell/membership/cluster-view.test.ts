@@ -18,14 +18,14 @@ function memberA() {
   return { clusterView, members, told };
 }
 
-describe('where the others may be', () => {
-  test('is what the cluster was told', () => {
+describe('peer addresses', () => {
+  test('come from the member list', () => {
     const { clusterView, members } = memberA();
     members.update('b', ['http://b2', 'http://b3']);
     assert.deepEqual([...clusterView.others()], [['b', ['http://b2', 'http://b3']]]);
   });
 
-  test('and then what they say themselves, of which connections are told once', () => {
+  test('also include the addresses that peers report, and connections are updated only once', () => {
     const { clusterView, told } = memberA();
     clusterView.met('b', ['http://b']);
     clusterView.met('b', []);
@@ -34,7 +34,7 @@ describe('where the others may be', () => {
     assert.deepEqual(told, [new Map([['b', ['http://b', 'http://moved']]])]);
   });
 
-  test('also of one that is no member yet, but not of one that was removed, or of this one', () => {
+  test('are accepted from a future member, but not from a removed member or for this member itself', () => {
     const { clusterView, members } = memberA();
     clusterView.met('c', ['http://c']);
     clusterView.met('a', ['http://elsewhere']);
@@ -44,7 +44,7 @@ describe('where the others may be', () => {
     assert.deepEqual([...clusterView.others().keys()], ['c']);
   });
 
-  test('is kept of no more than a cluster could have, the newest', () => {
+  test('are limited in number, and the newest are kept', () => {
     const { clusterView } = memberA();
     for (let i = 0; i < 1000; i++) clusterView.met(`x${i}`, [`http://x${i}`]);
     assert.ok(clusterView.others().size < 100);
@@ -52,7 +52,7 @@ describe('where the others may be', () => {
   });
 });
 
-test('a member can be answered where its flags say, and where the cluster was told', () => {
+test('a member reports its own addresses from both its flags and the member list', () => {
   const { clusterView, members } = memberA();
   members.update('a', ['http://a', 'http://a2']);
   assert.deepEqual(clusterView.urlsOfSelf(['http://flag', 'http://a']), [

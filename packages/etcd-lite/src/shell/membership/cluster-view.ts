@@ -16,15 +16,15 @@ export interface ClusterViewOptions {
   readonly onRemoved: () => void;
 }
 
-/** More addresses than any cluster has. Beyond this number the oldest is dropped, so that strangers cannot fill the memory. */
+/** More addresses than any cluster has. Beyond this, the oldest is dropped, so that unknown callers cannot exhaust memory. */
 const MET_MAX = 64;
 
 /** The cluster as this member knows it, and which of its members this one is. */
 export class ClusterView {
   readonly clusterId: number;
-  /** This member's id in the form of Raft and of the logs. */
+  /** This member's id as Raft and the logs use it. */
   readonly raftId: string;
-  /** This member's id in the form of etcd's API. */
+  /** This member's id as it appears in etcd's API. */
   readonly id: number;
   readonly #options: ClusterViewOptions;
   /**
@@ -66,10 +66,9 @@ export class ClusterView {
   }
 
   /**
-   * Takes the address at which a connecting member can be answered. This member may not know that address from its
-   * log yet: the caller may have been added or moved after the last entry applied here, and if the caller leads, that
-   * entry could never arrive without an answer. The same holds for a member that was started at a new address before
-   * the cluster knew it. (etcd answers on the incoming stream.)
+   * Records the address that a connecting member reports. The log may not have it yet, because the caller may have been added or moved
+   * after the last entry applied here. If the caller is the leader, that entry could never arrive unless this member can respond. The same
+   * applies to a member that was started at a new address before the member list was updated. (etcd responds on the incoming stream.)
    */
   met(raftId: string, urls: readonly string[]): void {
     if (raftId === this.raftId) return;
@@ -91,13 +90,13 @@ export class ClusterView {
     return raftId === undefined ? 0 : memberIdOf(raftId);
   }
 
-  /** To be called whenever the members may have changed. */
+  /** Called whenever the members may have changed. */
   changed(): void {
     if (this.members.isRemoved(this.raftId)) this.removed();
     else this.#options.onOthers(this.others());
   }
 
-  /** To be called when the log or another member says that this member was removed. */
+  /** Called when the log or another member says that this member was removed. */
   removed(): void {
     if (this.#isRemoved) return;
     this.#isRemoved = true;

@@ -29,7 +29,7 @@ function confAfter(state: InitialState, added: InitialState['log']['entries']) {
 }
 
 describe('--force-new-cluster', () => {
-  test('CONF-3 removes the others one by one, after whatever the log still holds', () => {
+  test('CONF-3 removes the other members one by one, after the remaining log entries', () => {
     const later = changeEntry(
       { change: { kind: 'add', member: record('d'), learnersMax: 1 }, proposer: 'a', id: 1 },
       { term: 4, index: 11 },
@@ -51,13 +51,13 @@ describe('--force-new-cluster', () => {
     assert.deepEqual(confAfter(state, added), confOf(['a']));
   });
 
-  test('a learner that is left becomes the voter', () => {
+  test('a surviving learner becomes the voter', () => {
     const state = initial(['a', 'b'], ['l'], []);
     const members = new ReplicatedMembers([record('a'), record('b'), record('l', true)]);
     assert.deepEqual(confAfter(state, entriesToBeAlone(state, members, 'l')), confOf(['l']));
   });
 
-  test('CONF-1 a member that was removed makes no cluster', () => {
+  test('CONF-1 a removed member cannot form a new cluster', () => {
     const state = initial(['a', 'b'], [], []);
     assert.throws(() => entriesToBeAlone(state, new ReplicatedMembers([record('a')], ['c']), 'c'), /CONF-1/);
   });

@@ -5,18 +5,18 @@ import { MemoryDisk } from '../../testing/memory-disk.ts';
 import { FoundingDamagedError, foundingOf, readFounding, writeFounding } from './founding.ts';
 import { parseInitialCluster } from './initial-cluster.ts';
 
-describe('what a member began with', () => {
+describe('the founding record', () => {
   const founding = foundingOf(parseInitialCluster(['a=http://a:2380', 'b=http://b:2380'], 'a', 't'));
   const path = '/data/member/founding.json';
 
-  test('is read as it was written', async () => {
+  test('is read back as it was written', async () => {
     const disk = new MemoryDisk();
     assert.equal(await readFounding(disk, '/data/member'), undefined);
     await writeFounding(disk, '/data/member', founding);
     assert.deepEqual({ vote: undefined, ...(await readFounding(disk, '/data/member')) }, founding);
   });
 
-  test('is found in files of the first release, which call the incarnation life', async () => {
+  test('is read from files of the first release, in which the incarnation is called "life"', async () => {
     const disk = new MemoryDisk();
     await writeFounding(disk, '/data/member', { ...founding, incarnation: 'first' });
     const text = Buffer.from(must(disk.files.get(path))).toString();
@@ -24,7 +24,7 @@ describe('what a member began with', () => {
     assert.equal((await readFounding(disk, '/data/member'))?.incarnation, 'first');
   });
 
-  test('is damaged when any bit of it is changed, unless the words stay the same', async () => {
+  test('is reported as damaged after any bit flip that changes its content', async () => {
     const disk = new MemoryDisk();
     await writeFounding(disk, '/data/member', founding);
     const file = Buffer.from(must(disk.files.get(path)));

@@ -6,7 +6,8 @@ import { type MemberRecord, ReplicatedMembers } from '../../core/members/replica
 import type { InitialCluster } from './initial-cluster.ts';
 
 /**
- * How a member began. This is written once, to `founding.json` beside its log. After that, the flags no longer decide which member this is.
+ * How a member first started. It is written once, to `founding.json` next to the log, and from then on determines the member's identity
+ * instead of the flags.
  */
 export interface Founding {
   readonly clusterId: number;
@@ -16,11 +17,11 @@ export interface Founding {
   readonly isFounder: boolean;
   /** Its log follows a checkpoint that was made from a snapshot, so it must not start without that. */
   readonly isRestored?: boolean;
-  /** The member has begun its log, so a missing log means that data was lost. */
+  /** The member has created its log, so a missing log means that data was lost. */
   readonly hasLog?: boolean;
   /** The entry before the first one of its log. */
   readonly first: { readonly index: number; readonly term: number };
-  /** The member votes in no election up to this term, except for `vote`, because it may have lost the memory of an earlier vote. */
+  /** The member does not vote in any term up to this one, except for `vote`, because it may have lost the record of an earlier vote. */
   readonly term: number;
   readonly vote: string | undefined;
   /** The cluster's first members; for a member that joined later, the members at that time. */
@@ -30,8 +31,8 @@ export interface Founding {
 }
 
 /**
- * The first state of a new cluster, which its log continues. A member that joins has none: its log begins at 0, and
- * the leader sends it the whole state with the present members.
+ * The initial position of a new cluster's log. A member that joins starts at 0 instead, and the leader sends it the whole state, including
+ * the current members.
  */
 const FIRST = { index: 1, term: 1 } as const;
 export const NOTHING = { index: 0, term: 0 } as const;
@@ -40,12 +41,12 @@ const FILE = 'founding.json';
 
 export class FoundingDamagedError extends Error {
   constructor(path: string, cause: unknown) {
-    super(`${path} is damaged: remove the data directory, and the member joins again`, { cause });
+    super(`${path} is damaged: remove the data directory so that the member rejoins the cluster`, { cause });
     this.name = 'FoundingDamagedError';
   }
 }
 
-/** The founding of a new cluster according to the flags. */
+/** The founding record of a new cluster, derived from the flags. */
 export function foundingOf({ id, members, self }: InitialCluster): Founding {
   return {
     first: FIRST,

@@ -15,11 +15,11 @@ test('every member computes the same ids from the same flags', () => {
   assert.equal(a.self.name, 'a');
 });
 
-test('clusters with other tokens are other clusters', () => {
+test('different cluster tokens give different cluster ids', () => {
   assert.notEqual(parseInitialCluster(three, 'a', 'lab').id, parseInitialCluster(three, 'a', 'other').id);
 });
 
-test('flags that cannot be meant are refused', () => {
+test('invalid --initial-cluster values are rejected', () => {
   assert.throws(() => parseInitialCluster(three, 'd', 'lab'), /no member named "d"/);
   assert.throws(() => parseInitialCluster(['a'], 'a', 'lab'), /not name=url/);
   assert.throws(() => parseInitialCluster(['a=http://x', 'b=http://x'], 'a', 'lab'), /same URLs/);

@@ -1,15 +1,12 @@
 import { createHash } from 'node:crypto';
 import { UsageError } from '@kubelab/component-base';
 
-/**
- * A member as the flags name it. Its id follows from its peer URLs and the cluster's token, so that all
- * members compute the same.
- */
+/** A member as specified by the flags. Its id is derived from its peer URLs and the cluster token, so all members compute the same id. */
 export interface InitialMember {
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly id: number;
-  /** The id as Raft and the logs have it: hexadecimal, as etcdctl prints it. */
+  /** The id as Raft and the logs use it: hexadecimal, as etcdctl prints it. */
   readonly raftId: string;
 }
 
@@ -45,8 +42,8 @@ export function parseInitialCluster(
 }
 
 /**
- * The id of a cluster that begins with this snapshot. It differs from the id of members that began with another state
- * or with none, so that they do not mix.
+ * The id of a cluster that is restored from this snapshot. It differs for other snapshots and for no snapshot, so that such members cannot
+ * mix.
  */
 export function restoredClusterId(id: number, snapshotDigest: string): number {
   return hash53(`${id} ${snapshotDigest}`);

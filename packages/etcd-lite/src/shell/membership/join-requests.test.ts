@@ -13,7 +13,7 @@ const started = { clientUrls: ['http://client'] };
 
 interface World {
   readonly members?: ReplicatedMembers;
-  /** The last index up to which the leader knows each member's log to agree. */
+  /** For each member, the last index at which its log is known to match the leader's. */
   readonly match?: Readonly<Record<string, number>>;
   /** Term of the last committed entry; the leader's own term is 5. */
   readonly committedTerm?: number;
@@ -70,8 +70,8 @@ function leader(world: World) {
 
 const request = (raftId: string) => ({ raftId, name: raftId, peerUrls: [`http://${raftId}`] });
 
-describe('a leader that is asked by a member without data', () => {
-  test('CONF-4 lets one that never started, and never said anything, be who it is, and vote in no earlier term', async () => {
+describe('the leader handling a join request from a member without data', () => {
+  test('CONF-4 a member that never started or sent a message keeps its id, but may not vote in earlier terms', async () => {
     const { joins, changes, asked } = leader({});
     const answer = await joins.join(request('c'));
     assert.deepEqual([answer.raftId, answer.term, answer.vote], ['c', 5, 'a']);
@@ -80,14 +80,14 @@ describe('a leader that is asked by a member without data', () => {
 
   const lost: readonly [string, World][] = [
     [
-      'has been seen to start',
+      'is known to have started',
       { members: new ReplicatedMembers(['a', 'b', 'c'].map((id) => memberRecord(id, started))) },
     ],
     ['has acknowledged an entry of this term', { match: { c: 1 } }],
-    ['may have been needed: nothing of this term is decided yet', { committedTerm: 4 }],
+    ['may have been part of a quorum, because nothing is committed in this term yet', { committedTerm: 4 }],
   ];
   for (const [name, world] of lost) {
-    test(`CONF-4 gives a new id, as a learner, to one that ${name}`, async () => {
+    test(`CONF-4 assigns a new id and the learner role to a member that ${name}`, async () => {
       const { joins, changes, members } = leader(world);
       const answer = await joins.join(request('c'));
       assert.notEqual(answer.raftId, 'c');
@@ -101,7 +101,7 @@ describe('a leader that is asked by a member without data', () => {
     });
   }
 
-  test('finds by its address one whose answer was lost the last time', async () => {
+  test('recognizes a member by its address if the previous response was lost', async () => {
     const members = new ReplicatedMembers(
       [
         memberRecord('a', started),
@@ -113,20 +113,20 @@ describe('a leader that is asked by a member without data', () => {
     assert.equal((await leader({ members }).joins.join(request('c'))).raftId, 'n');
   });
 
-  test('lets a second voter begin, without which nothing could be decided', async () => {
+  test('admits the second voter, without which nothing could be committed', async () => {
     const members = new ReplicatedMembers([memberRecord('a', started), memberRecord('b')]);
     const { joins, asked } = leader({ members, committedTerm: 4 });
     assert.equal((await joins.join(request('b'))).raftId, 'b');
     assert.deepEqual(asked, ['forget b']);
   });
 
-  test('does not give away the place of a member that is up', async () => {
+  test('does not replace a running member', async () => {
     const { joins, asked, changes } = leader({ connected: 'c' });
     await assert.rejects(joins.join(request('c')), { code: StatusCode.UNAVAILABLE });
     assert.deepEqual([asked, changes], [[], []]);
   });
 
-  test('turns away whoever was removed, and everybody when it does not lead', async () => {
+  test('rejects removed members, and rejects all requests if it is not the leader', async () => {
     await assert.rejects(leader({}).joins.join(request('z')), /permanently removed/);
     await assert.rejects(leader({ isLeader: false }).joins.join(request('c')), { reason: 'notLeader' });
   });

@@ -29,7 +29,7 @@ export interface JoinRequestsOptions {
 /**
  * The leader's answer to a member that starts without data.
  * Invariants
- *   CONF-4  an id under which anything was promised is not given to one that has lost what it promised
+ *   CONF-4  an id that has acknowledged an entry or voted is not given to a member that has lost its data
  */
 export class JoinRequests {
   readonly #options: JoinRequestsOptions;
@@ -54,14 +54,18 @@ export class JoinRequests {
     const isNew = this.#hasNeverVoted(member);
     const raftId = isNew ? member.raftId : await this.#replace(member);
     if (!leadership.isLeader || raft.status().term !== term) throw new EtcdError('notLeader');
-    assert(!isNew || this.#hasNeverVoted(member), 'CONF-4', `${raftId} has promised something`);
-    log.info('a member without data begins', { name: request.name, was: member.raftId, member: raftId });
+    assert(
+      !isNew || this.#hasNeverVoted(member),
+      'CONF-4',
+      `${raftId} has already voted or acknowledged an entry`,
+    );
+    log.info('admitting a member without data', { name: request.name, was: member.raftId, member: raftId });
     return { raftId, term, vote: clusterView.raftId, members: clusterView.members.all() };
   }
 
   /**
-   * True if the member was never seen to start and entries of the present term were committed without it. Then a quorum of the other
-   * members knows everything that was ever decided.
+   * True if the member is not known to have started, and entries of the current term were committed without it. A quorum of the other
+   * members then has everything that was ever committed.
    */
   #hasNeverVoted({ raftId, clientUrls }: MemberRecord): boolean {
     const { progress, commit, term } = this.#options.raft.status();
@@ -74,7 +78,7 @@ export class JoinRequests {
     );
   }
 
-  /** True for the second voter of a cluster, because nothing can have been decided without it since it was added. */
+  /** True for the second voter of a cluster, because nothing can have been committed without it since it was added. */
   #isSecond(raftId: string): boolean {
     const { voters } = this.#options.raft.status().conf;
     return voters.length === 2 && voters.includes(raftId);

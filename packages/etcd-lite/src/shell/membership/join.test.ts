@@ -33,10 +33,10 @@ const described = (more: Partial<ClusterDescription> = {}): ClusterDescription =
 const fresh = described({ isFresh: true, term: 0, leader: '', members: [] });
 const joined: JoinResponse = { raftId: 'new', term: 3, vote: idOf('a'), members: [] };
 
-/** The answer of each host. A host without one is not reachable. A function is called for each request. */
+/** The response of each host. A host without one is not reachable. A function is called for each request. */
 type Answers = Readonly<Record<string, ClusterDescription | (() => ClusterDescription | JoinResponse)>>;
 
-/** The answers of the other members to Describe (key `a`) and to Join (key `join a`). */
+/** The responses of the other members to Describe (key `a`) and to Join (key `join a`). */
 function world(answers: Answers) {
   const clock = new FakeClock();
   const asked: string[] = [];
@@ -60,7 +60,7 @@ function world(answers: Answers) {
 }
 
 describe('a first start with --initial-cluster-state=new', () => {
-  test('CONF-7 waits for a second member without data, and needs no third', async () => {
+  test('CONF-7 waits for a second member without data, but not for the third', async () => {
     let isThere = false;
     const { clock, options, asked } = world({
       b: () => {
@@ -79,25 +79,25 @@ describe('a first start with --initial-cluster-state=new', () => {
     assert.deepEqual([raftId, isFounder, term, vote, members.length], [idOf('c'), true, 1, idOf('c'), 3]);
   });
 
-  test('asks nobody when it is alone', async () => {
+  test('contacts no peers in a single-member cluster', async () => {
     const alone = parseInitialCluster(FLAGS.slice(2), 'c', 'test');
     const { options } = world({});
     assert.equal((await joinAsNew({ ...options, cluster: alone })).isFounder, true);
   });
 
-  test('CONF-4 takes the id that the leader gives it, and votes in none of the terms so far', async () => {
+  test('CONF-4 uses the id that the leader assigns, and does not vote in past terms', async () => {
     const { options } = world({ a: described(), 'join a': () => joined });
     const { raftId, isFounder, first, term, vote } = await joinAsNew(options);
     assert.deepEqual([raftId, isFounder, first.index, term, vote], ['new', false, 0, 3, idOf('a')]);
   });
 
-  test('CONF-5 begins as the flags say when the leader lets it, with its vote spent', async () => {
+  test('CONF-5 keeps the id from its flags if the leader allows it, with its vote for the term already cast', async () => {
     const { options } = world({ a: described(), 'join a': () => ({ ...joined, raftId: idOf('c') }) });
     const { raftId, isFounder, term, vote } = await joinAsNew(options);
     assert.deepEqual([raftId, isFounder, term, vote], [idOf('c'), true, 3, idOf('a')]);
   });
 
-  test('asks again while the leader cannot decide', async () => {
+  test('retries while the leader cannot decide', async () => {
     let refusals = 3;
     const { clock, options } = world({
       a: described(),
@@ -111,12 +111,12 @@ describe('a first start with --initial-cluster-state=new', () => {
     assert.equal((await founding).raftId, 'new');
   });
 
-  test('ends when its peers are another cluster', async () => {
+  test('fails if its peers belong to another cluster', async () => {
     const { options } = world({ b: { ...fresh, clusterId: 5 } });
     await assert.rejects(joinAsNew(options), /cluster ID mismatch/);
   });
 
-  test('CONF-1 ends, and never joins, when it was removed', async () => {
+  test('CONF-1 stops without joining if it was removed', async () => {
     const removed = (): never => {
       throw new RpcError(StatusCode.FAILED_PRECONDITION, REMOVED_TEXT);
     };
@@ -138,12 +138,12 @@ describe('a first start with --initial-cluster-state=existing', () => {
     ],
   ];
   for (const [name, description, message] of wrong) {
-    test(`ends with etcd’s words when the flags name ${name}`, async () => {
+    test(`fails with etcd's message if the flags list ${name}`, async () => {
       await assert.rejects(joinExisting(world({ a: description }).options), message);
     });
   }
 
-  test('believes the one who has heard of it, when another has not yet', async () => {
+  test('uses the response of a peer that knows it, even if another peer does not yet', async () => {
     const { options } = world({
       a: described({ members: [record('a'), record('b')], removedMembers: [idOf('c')] }),
       b: described(),
@@ -152,11 +152,11 @@ describe('a first start with --initial-cluster-state=existing', () => {
     assert.equal((await joinExisting(options)).raftId, idOf('c'));
   });
 
-  test('ends when nobody answers', async () => {
+  test('fails if no peer responds', async () => {
     await assert.rejects(joinExisting(world({}).options), /could not retrieve cluster information/);
   });
 
-  test('is who the cluster says that it is', async () => {
+  test('takes its identity from the cluster', async () => {
     const members = [record('a'), record('b'), record('c', { ...unstarted, raftId: 'cc' })];
     const { options } = world({
       a: described({ members }),
@@ -166,7 +166,7 @@ describe('a first start with --initial-cluster-state=existing', () => {
     assert.deepEqual([raftId, isFounder, known.length], ['cc', false, 3]);
   });
 
-  test('begins without a leader when it is the second voter, and there can be none before', async () => {
+  test('starts without a leader if it is the second voter, because no leader can be elected without it', async () => {
     const two = parseInitialCluster(FLAGS.slice(1), 'c', 'test');
     const members = [record('b'), record('c', unstarted)];
     const { options } = world({ b: described({ leader: '', members }) });
@@ -174,18 +174,24 @@ describe('a first start with --initial-cluster-state=existing', () => {
     assert.deepEqual([raftId, term, vote], [idOf('c'), 3, idOf('c')]);
   });
 
-  test('CONF-4 does not begin without a leader as one of three, although the one that answers never saw it start', async () => {
+  test('CONF-4 does not start without a leader in a three-member cluster, even if the responding peer never saw it start', async () => {
     const members = [record('a'), record('b'), record('c', unstarted)];
     const { clock, options } = world({ b: described({ leader: '', members }) });
-    const refused = assert.rejects(joinExisting(options), /no leader that could say/);
+    const refused = assert.rejects(
+      joinExisting(options),
+      /no leader, which member .* needs in order to rejoin/,
+    );
     await clock.advance(10_000);
     await refused;
   });
 
-  test('CONF-4 does not begin without a leader when it has started before', async () => {
+  test('CONF-4 does not start without a leader when it has started before', async () => {
     const members = [record('a'), record('b'), record('c')];
     const { clock, options } = world({ a: described({ leader: '', members }) });
-    const refused = assert.rejects(joinExisting(options), /no leader that could say/);
+    const refused = assert.rejects(
+      joinExisting(options),
+      /no leader, which member .* needs in order to rejoin/,
+    );
     await clock.advance(10_000);
     await refused;
   });

@@ -27,7 +27,7 @@ export class RemovedError extends Error {
   }
 }
 
-/** The cluster has other members than the flags name. As with etcd, the process then ends with 1, and not as for a wrong flag. */
+/** The cluster's members differ from those in the flags. As in etcd, the process exits with 1, not with the code for an invalid flag. */
 class OtherMembersError extends Error {}
 
 const POLL_MS = 40;
@@ -42,10 +42,7 @@ const LEADER_TIMEOUT_MS = 5000;
 /** etcd's time limit for asking one peer about an existing cluster. */
 const EXISTING_TIMEOUT_MS = 10_000;
 
-/**
- * Makes the function by which a member without data begins. If the member was removed, `onRemoved` is called, and the function never
- * resolves.
- */
+/** Creates the function that a member without data calls at startup. If the member was removed, it calls `onRemoved` and never resolves. */
 export function makeJoin(
   options: JoinOptions & { readonly isNew: boolean; readonly onRemoved: () => void },
 ): () => Promise<Founding> {
@@ -62,8 +59,8 @@ export function makeJoin(
 }
 
 /**
- * `--initial-cluster-state=new` without data: resolves when it is clear whether the cluster is new or this member has
- * lost its data. It waits while too few members answer; the cluster could decide nothing in that time either.
+ * `--initial-cluster-state=new` without data: resolves when it is clear whether the cluster is new or this member has lost its data. It
+ * waits while too few members respond, since the cluster could not commit anything then anyway.
  */
 export async function joinAsNew(options: JoinOptions): Promise<Founding> {
   const { cluster, clock, log, call, hasAsked } = options;
@@ -84,7 +81,7 @@ export async function joinAsNew(options: JoinOptions): Promise<Founding> {
         return { ...foundingOf(cluster), term: step.term, vote: cluster.self.raftId };
       }
       if (step.kind === 'join') {
-        log.info('there is a cluster already: asking its leader', { leader: step.leader });
+        log.info('the cluster already exists, contacting its leader', { leader: step.leader });
         const joined = await tryJoin(options, step.urls, cluster.self.raftId, cluster.id);
         if (joined !== undefined) return joined;
         await clock.sleep(POLL_SLOW_MS);
@@ -103,7 +100,7 @@ export async function joinAsNew(options: JoinOptions): Promise<Founding> {
         nextAnswer.resolve();
         nextAnswer = Promise.withResolvers();
       } catch (err) {
-        log.debug('peer does not answer yet', { peer: raftId, err });
+        log.debug('peer is not responding yet', { peer: raftId, err });
       }
       if (count === QUICK_POLLS) log.info('waiting for the other members', { answered: answers.size });
       await clock.sleep(count < QUICK_POLLS ? POLL_MS : POLL_SLOW_MS);
@@ -112,8 +109,8 @@ export async function joinAsNew(options: JoinOptions): Promise<Founding> {
 }
 
 /**
- * `--initial-cluster-state=existing` without data: this member's identity comes from the other members. Throws an
- * error with etcd's text if the flags do not fit the cluster.
+ * `--initial-cluster-state=existing` without data: this member's identity comes from the other members. Throws an error with etcd's message
+ * if the flags do not match the cluster.
  */
 export async function joinExisting(options: JoinOptions): Promise<Founding> {
   const { clock, log } = options;
@@ -129,9 +126,9 @@ export async function joinExisting(options: JoinOptions): Promise<Founding> {
     }
     const voterCount = members.filter(({ isLearner }) => !isLearner).length;
     const isSecondVoter = !self.isLearner && voterCount === 2 && self.clientUrls.length === 0;
-    // If the cluster has no leader because it lacks this member's vote, the first voter knows everything that this member may have
-    // promised. With three voters this would be wrong: the one that answers may have missed a decision of the other two, and could be
-    // elected by the one that has lost its data.
+    // If the cluster has no leader because it needs this member's vote, the first voter knows everything that this member may have
+    // acknowledged. That is not true with three voters: the responding one may have missed an entry that the other two committed, and the
+    // member that lost its data could then elect it.
     if (step.kind === 'wait' && isSecondVoter) {
       return newcomer(options, clusterId, { raftId: self.raftId, term, vote: self.raftId, members });
     }
@@ -142,7 +139,7 @@ export async function joinExisting(options: JoinOptions): Promise<Founding> {
 
 class NoLeaderError extends Error {
   constructor(raftId: string) {
-    super(`the cluster has no leader that could say what member ${raftId} may do without the data it had`);
+    super(`the cluster has no leader, which member ${raftId} needs in order to rejoin without its data`);
     this.name = 'NotAdmittedError';
   }
 }
@@ -158,7 +155,7 @@ class ClusterMismatchError extends Error {
   }
 }
 
-/** Returns undefined if that member does not lead any more, or could not decide now. */
+/** Returns undefined if that member is no longer the leader, or cannot decide yet. */
 async function tryJoin(
   options: JoinOptions,
   leaderUrls: readonly string[],
@@ -169,7 +166,7 @@ async function tryJoin(
   const { name, peerUrls } = cluster.self;
   const request: JoinRequest = { raftId, name, peerUrls };
   for (const url of leaderUrls) {
-    // The URL is this member's own: it was the leader before it lost its data, and the others have not noticed its end yet.
+    // The URL is this member's own: it was the leader before it lost its data, and the others have not noticed yet that it stopped.
     if (peerUrls.includes(url)) return undefined;
     try {
       const joined = await call<JoinResponse>(url, 'Join', request, JOIN_TIMEOUT_MS);
@@ -203,8 +200,8 @@ function newcomer(
 }
 
 /**
- * Takes the first answer that fits the flags. A member may not know yet that this one was added, so a refusal only
- * counts if no other member answers otherwise.
+ * Uses the first response that matches the flags. A peer may not know yet that this member was added, so a mismatch is only an error if no
+ * other peer matches.
  */
 async function identifySelf({ cluster, call, log }: JoinOptions): Promise<Recognition> {
   const urls = cluster.members
@@ -231,7 +228,7 @@ interface Recognition {
   readonly self: MemberRecord;
 }
 
-/** etcd's `ValidateClusterAndAssignIDs`: the flags must name exactly the present members. */
+/** etcd's `ValidateClusterAndAssignIDs`: the flags must name exactly the current members. */
 function validate(cluster: InitialCluster, { members, removedMembers }: ClusterDescription): MemberRecord {
   const names = members.map(({ raftId, peerUrls }) => `{${raftId} ${peerUrls.join(',')}}`).join(' ');
   const fail = (why: string): never => {

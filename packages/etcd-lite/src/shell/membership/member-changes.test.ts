@@ -45,7 +45,7 @@ function leader() {
       applyConfChange: () => conf,
       status: () => ({ conf }) as never,
     },
-    peers: () => ({ ask: () => assert.fail('it leads itself'), activeSinceMs: () => undefined }),
+    peers: () => ({ ask: () => assert.fail('it is the leader itself'), activeSinceMs: () => undefined }),
     wake: () => undefined,
     clock: new FakeClock(),
     heartbeatMs: 10,
@@ -56,8 +56,8 @@ function leader() {
   return { changes, proposed };
 }
 
-describe('a change of members', () => {
-  test('of another member, by chance with the same number, does not take the answer of our own', async () => {
+describe('a membership change', () => {
+  test('proposed by another member with the same request id does not resolve a local request', async () => {
     const { changes, proposed } = leader();
     const change = { kind: 'add', member: learner('c'), learnersMax: 5 } as const;
     const answered = changes.change(change);

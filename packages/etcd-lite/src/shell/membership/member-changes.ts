@@ -33,10 +33,9 @@ export interface Changed {
 const SEEN_TIMEOUT_MS = 1000;
 
 /**
- * Changes of the cluster's members. Any member accepts them, the leader checks them one after the other, and all
- * members apply them in the order of the log.
+ * Membership changes. Any member accepts them, the leader validates them one at a time, and all members apply them in the order of the log.
  * Invariants
- *   CONF-3  one change at a time, of at most one voter: the quorums before and after it overlap
+ *   CONF-3  one change at a time, affecting at most one voter, so the old and new quorums overlap
  */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
@@ -69,7 +68,7 @@ export class MemberChanges {
     }
   }
 
-  /** To be called for each committed `conf-change` entry. All members come to the same decision whether it is valid. */
+  /** Called for each committed `conf-change` entry. All members agree on whether it is valid. */
   applied(entry: Entry): void {
     const { raft, clusterView } = this.#options;
     const proposed = proposedChange(entry);
@@ -104,7 +103,7 @@ export class MemberChanges {
     this.#waiters.clear();
   }
 
-  /** Returns undefined if there is no leader to ask, or if the member that was asked leads no longer. */
+  /** Returns undefined if there is no leader to ask, or if the member that was asked is no longer the leader. */
   async #askLeader(change: MemberChange, untilMs: number): Promise<readonly MemberRecord[] | undefined> {
     const { leadership, clock, peers } = this.#options;
     const { leader, isLeader } = leadership;

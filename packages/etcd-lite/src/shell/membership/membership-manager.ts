@@ -19,7 +19,7 @@ import { MemberChanges } from './member-changes.ts';
 export interface MembershipManagerOptions {
   readonly cluster: InitialCluster;
   readonly clientUrls: readonly string[];
-  /** The URLs at which the others reach this member, according to its present flags. Default: those in `cluster`, which may be older. */
+  /** The URLs at which the others reach this member, according to its current flags. Default: those in `cluster`, which may be older. */
   readonly peerUrls?: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -29,7 +29,7 @@ export interface MembershipManagerOptions {
   readonly strictReconfig?: boolean;
   /** etcd's `--max-learners`; default 1. */
   readonly learnersMax?: number;
-  /** Whether the leader promotes every learner that keeps up. Default: only those that were added with `autoPromote`. */
+  /** Whether the leader promotes every learner that has caught up. Default: only those that were added with `autoPromote`. */
   readonly autoPromote?: boolean;
   /** Called when this member was removed from the cluster and has to stop. */
   readonly onRemoved?: () => void;
@@ -145,8 +145,8 @@ export class MembershipManager {
   }
 
   /**
-   * CONF-8: the others know an earlier incarnation of this member, which had more data. This one has to stop, because it could break that
-   * one's promises.
+   * CONF-8: the other members know an earlier incarnation of this member, which had more data. This one must stop, because it could
+   * contradict that incarnation's votes and acknowledgements.
    */
   stopAfterDataLoss(): void {
     const { fatal, cluster } = this.#host.options;
@@ -154,7 +154,7 @@ export class MembershipManager {
       'remove the data directory and start with --initial-cluster-state=existing and all members: ' +
         `${cluster.self.name} gets a new id`,
     );
-    fatal('the other members know this one from an earlier life, whose data are lost', advice);
+    fatal('the other members know an earlier incarnation of this member, whose data has been lost', advice);
   }
 
   describe(): ClusterDescription {
@@ -211,7 +211,7 @@ export class MembershipManager {
       member: this.clusterView.raftId,
       advice: 'its data directory can be removed; to bring it back, add it as a new member',
     });
-    // A member that was just started has no connections that others have to see closed.
+    // A member that has only just started has no connections, so it needs no delay before closing them.
     const hasTakenPart = this.#host.leadership.term > 0;
     clock.setTimer(hasTakenPart ? REMOVED_DELAY_MS : 0, () => onRemoved?.());
   }

@@ -21,8 +21,8 @@ export interface Restored {
 }
 
 /**
- * Number of checkpoints kept: the newest, and one to fall back on. Of a large state only the newest is kept, because two of them and the
- * log since the older one take three times the size of the state.
+ * The number of checkpoints to keep: the newest, and one as a fallback. For a large state only the newest is kept, because two checkpoints
+ * and the log since the older one take three times the size of the state.
  */
 const KEPT = 2;
 const KEPT_OF_LARGE = 1;
@@ -70,7 +70,7 @@ export class Checkpointer {
         return await this.restore(name);
       } catch (err) {
         if (!(err instanceof CheckpointDamagedError)) throw err;
-        this.#log.error('checkpoint damaged, trying the one before', { err });
+        this.#log.error('checkpoint damaged, trying the previous one', { err });
       }
     }
     return undefined;
@@ -106,7 +106,7 @@ export class Checkpointer {
         if (isDiskFull(error)) await writer.discard();
         throw error;
       }
-      // A snapshot that was restored meanwhile is newer, and must not be deleted.
+      // A snapshot that was restored in the meantime is newer, and must not be deleted.
       if (metadata.index > (this.#newest?.index ?? 0)) {
         this.#newest = metadata;
         this.#bytes = writer.bytes;

@@ -29,12 +29,12 @@ function transferee(
   return transfereeOf({ id: 'a', conf, progress: whole }, (id) => sinceMs[id]);
 }
 
-test('leadership goes to the voter connected for longest, though another has one entry more', () => {
+test('leadership goes to the longest-connected voter, even if another has one more entry', () => {
   assert.equal(transferee({ a: {}, b: { match: 91 }, c: {} }, { b: 2000, c: 1000 }), 'c');
   assert.equal(transferee({ a: {}, b: {}, c: { match: 91 } }, { b: 1000, c: 2000 }), 'b');
 });
 
-test('one that does not keep up inherits only where no other can', () => {
+test('a lagging voter is chosen only if there is no other candidate', () => {
   assert.equal(transferee({ a: {}, b: { state: 'snapshot', match: 0 }, c: {} }, { b: 1000, c: 2000 }), 'c');
   assert.equal(
     transferee({ a: {}, b: { state: 'probe' }, c: { isRecentlyActive: false } }, { b: 1000 }),
@@ -42,7 +42,7 @@ test('one that does not keep up inherits only where no other can', () => {
   );
 });
 
-test('nobody inherits who is silent, a learner, or the leader itself', () => {
+test('unresponsive members, learners and the leader itself are never chosen', () => {
   const silent = { isRecentlyActive: false };
   assert.equal(
     transferee({ a: {}, b: silent, c: silent, d: { isLearner: true } }, { b: 1, c: 2, d: 3 }),
@@ -50,6 +50,6 @@ test('nobody inherits who is silent, a learner, or the leader itself', () => {
   );
 });
 
-test('with no connection known the one that is furthest', () => {
+test('without connection times, the voter with the longest log is chosen', () => {
   assert.equal(transferee({ a: {}, b: {}, c: { match: 91 } }, {}), 'c');
 });

@@ -40,7 +40,7 @@ export class Handover {
     }
   }
 
-  /** To be called before a leader stops. Resolves even if there is no one to hand over to. */
+  /** Called before a leader stops. Resolves even if there is no one to hand over to. */
   async toTransferee(): Promise<void> {
     const { raft, leadership, peers, log } = this.#options;
     if (!leadership.isLeader) return;
@@ -56,8 +56,8 @@ export class Handover {
 }
 
 /**
- * Picks the next leader: of the voters that keep up, the one that has been connected for longest (etcd's
- * `longestConnected`), because a process that has only just started is slow. Undefined if there is none.
+ * Picks the next leader: of the voters that are up to date, the one that has been connected for longest (etcd's `longestConnected`),
+ * because a process that has only just started is slow. Undefined if there is none.
  */
 export function transfereeOf(
   { id: self, conf, progress }: Pick<Status, 'id' | 'conf' | 'progress'>,

@@ -14,7 +14,7 @@ export interface LeadershipOptions {
 
 const CAMPAIGN_ATTEMPTS_MAX = 5;
 
-/** Follows who the leader is, and starts an election early when the leader is gone. */
+/** Tracks the current leader, and starts an election early when the leader is gone. */
 export class Leadership {
   readonly #options: LeadershipOptions;
   #leader: string | undefined;
@@ -38,9 +38,7 @@ export class Leadership {
   get term(): number {
     return this.#term;
   }
-  /**
-   * Aborted when there has been no leader for three election timeouts; a new one after that has a new signal.
-   */
+  /** Aborted when there has been no leader for three election timeouts. A new signal is created when there is a leader again. */
   get lost(): AbortSignal {
     return this.#lost.signal;
   }
@@ -62,20 +60,20 @@ export class Leadership {
   }
 
   /**
-   * To be called when the connection to another member has closed. If that was the leader, waiting for its heartbeats would waste time:
-   * this member forgets the leader and asks for (pre-)votes, which the others only give if they have lost it too.
+   * Called when the connection to another member has closed. If that was the leader, waiting for its heartbeats would waste time: this
+   * member forgets the leader and requests (pre-)votes, which the others only grant if they have lost the leader too.
    */
   peerDisconnected(raftId: string): void {
     if (raftId !== this.#leader || this.#isLeader) return;
-    this.#options.log.info('connection of the leader lost', { leader: raftId });
+    this.#options.log.info('lost the connection to the leader', { leader: raftId });
     this.#options.forgetLeader();
     this.#campaignSoon(0);
   }
 
   /**
-   * A member knows no leader when it starts, and if all members start together there is none. So it campaigns soon
-   * instead of after an election timeout. Voters that have a leader refuse, and this member then gets that leader's
-   * next heartbeat. The only member of a cluster has no rival, and campaigns at once.
+   * A member knows no leader when it starts, and if all members start together there is none. So it campaigns soon instead of after an
+   * election timeout. Voters that have a leader reject it, and this member then gets that leader's next heartbeat. The only member of a
+   * cluster has no rival, and campaigns at once.
    */
   findLeader(isAlone = false): void {
     if (isAlone) this.#options.campaign();

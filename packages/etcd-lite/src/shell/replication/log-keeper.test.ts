@@ -91,8 +91,8 @@ class World {
   }
 }
 
-describe('how much of the log stays', () => {
-  test('in memory next to nothing where nobody follows, some MiB where somebody may', () => {
+describe('log retention', () => {
+  test('keeps almost nothing in memory without followers, and a few MiB with followers', () => {
     const alone = new World(['a'], 1e9);
     alone.apply(50_000);
     assert.ok(alone.keptKiB <= 512 + 128, `${alone.keptKiB} KiB`);
@@ -102,7 +102,7 @@ describe('how much of the log stays', () => {
     assert.ok(leading.keptKiB > 3 * KiB && leading.keptKiB <= 13 * KiB, `${leading.keptKiB} KiB`);
   });
 
-  test('in memory what a slow follower needs stays, but not without bound', () => {
+  test('keeps the entries that a slow follower needs in memory, up to a limit', () => {
     const world = new World(['a', 'b'], 1e9);
     world.match = { b: 5000 };
     world.apply(40_000);
@@ -111,16 +111,20 @@ describe('how much of the log stays', () => {
     assert.ok(world.keptKiB <= 65 * KiB, `${world.keptKiB} KiB`);
   });
 
-  test('for a member that the log does not reach back to, a checkpoint is made that the log follows', async () => {
+  test('writes a new checkpoint for a member that needs entries that the log no longer has', async () => {
     const world = new World(['a'], 1e9);
     world.apply(5000);
     const { metadata } = must(await world.keeper.snapshot());
     assert.equal(metadata.index, 5000);
     world.apply(10);
-    assert.equal(must(await world.keeper.snapshot()).metadata.index, 5000, 'that one still does');
+    assert.equal(
+      must(await world.keeper.snapshot()).metadata.index,
+      5000,
+      'the previous checkpoint is still usable',
+    );
   });
 
-  test('on disk it goes with a checkpoint, which waits for as many changes as are worth it', async () => {
+  test('a checkpoint releases the log on disk, and is only written after enough changes', async () => {
     const world = new World(['a'], 1000);
     world.apply(1000);
     await world.keeper.checkpoint();
@@ -131,6 +135,6 @@ describe('how much of the log stays', () => {
     world.apply(1);
     assert.equal(world.checkpointer.isWriting, true);
     await world.keeper.checkpoint();
-    assert.equal(world.released, 1000, 'the older one may be needed, and the log since');
+    assert.equal(world.released, 1000, 'the older checkpoint and the log since then are kept');
   });
 });

@@ -23,7 +23,7 @@ export interface LogKeeperOptions {
 const MiB = 1024 * 1024;
 /** Limits for applied entries in memory: beyond `max`, the oldest are dropped until `kept` remain. */
 const MEMORY = { max: 12 * MiB, kept: 4 * MiB };
-/** Limits for a member without followers. Its entries are dropped while they are new, which costs V8 next to nothing. */
+/** Limits for a member without followers. Its entries are dropped while they are still in V8's young generation, which is very cheap. */
 const MEMORY_ALONE = { max: MiB / 2, kept: MiB / 4 };
 /** Entries that a follower still needs are kept up to this size: beyond it the follower gets a snapshot. */
 const MEMORY_FOR_FOLLOWERS_MAX = 64 * MiB;
@@ -42,7 +42,7 @@ interface Mark {
  */
 export class LogKeeper {
   readonly #options: LogKeeperOptions;
-  /** Bytes of log entries applied since the newest checkpoint was begun. */
+  /** Bytes of log entries applied since the newest checkpoint was started. */
   #bytesSinceCheckpoint = 0;
   /** Bytes of all entries applied since the start, and of those that were dropped from memory. */
   #appliedBytes = 0;
@@ -66,7 +66,7 @@ export class LogKeeper {
     if (this.#isCheckpointDue(entries.at(-1)?.index ?? 0)) void this.checkpoint();
   }
 
-  /** To be called when a snapshot has replaced the log. */
+  /** Called when a snapshot has replaced the log. */
   restored(): void {
     this.#goneBytes = this.#appliedBytes;
     this.#marks = [];
@@ -83,7 +83,7 @@ export class LogKeeper {
     return this.#writing;
   }
 
-  /** Returns a checkpoint from which the log in memory continues, for a member that needs older entries than the log has. */
+  /** Returns a checkpoint that the in-memory log continues from, for a member that needs entries that are no longer in memory. */
   async snapshot(): Promise<SnapshotSource | undefined> {
     const { checkpointer, raft } = this.#options;
     const isOld = (): boolean => (checkpointer.newest?.index ?? -1) < raft.status().firstIndex - 1;
@@ -105,8 +105,8 @@ export class LogKeeper {
     const { checkpointer, snapshotCount, stateBytes } = this.#options;
     const { newest, bytes } = checkpointer;
     if (this.#writing !== undefined || applied - (newest?.index ?? 0) < snapshotCount) return false;
-    // A large state is not written again for a few small changes, which would be most of the disk's work. But after a compaction has made
-    // the state small, the large checkpoint should be replaced.
+    // Do not rewrite a large state for a few small changes, because that would dominate disk I/O. But do replace a large checkpoint once
+    // compaction has made the state small.
     return this.#bytesSinceCheckpoint >= Math.min(bytes, stateBytes()) / 2;
   }
 

@@ -45,7 +45,7 @@ describe('proposals', () => {
     assert.deepEqual(await answer, { header: { revision: 7 } });
   });
 
-  test('LEASE-2 are not proposed again where they were for one term only', async () => {
+  test('LEASE-2 are not proposed again if they were limited to one term', async () => {
     const world = new World();
     const revoked = world.proposals.propose({ leaseRevoke: { ID: 1 } }, true);
     world.term = 2;
@@ -59,7 +59,7 @@ describe('proposals', () => {
     const answer = world.propose();
     world.term = 2;
     world.proposals.leaderKnown();
-    assert.equal(world.sent.length, 1, 'not before: the old copy may still be committed');
+    assert.equal(world.sent.length, 1, 'not yet, because the old copy may still be committed');
     world.proposals.termApplied(2);
     assert.deepEqual(
       world.sent.map(({ id, term }) => [id, term]),
@@ -86,7 +86,7 @@ describe('proposals', () => {
     assert.deepEqual(
       world.sent.map(({ id }) => id),
       [100, 101],
-      'only what had never been proposed goes on',
+      'only requests that were never proposed continue',
     );
     world.apply(world.sent[1]);
     assert.deepEqual(await untaken, { header: { revision: 7 } });
@@ -103,7 +103,7 @@ describe('proposals', () => {
     assert.deepEqual(await answer, { header: { revision: 7 } });
   });
 
-  test('end with a timeout, which tells whether a leader ever took them', async () => {
+  test('time out with an error that says whether a leader ever accepted them', async () => {
     const world = new World();
     const taken = world.propose();
     world.outcome = 'no-leader';
@@ -113,7 +113,7 @@ describe('proposals', () => {
     assert.equal(world.clock.pendingTimers, 0);
   });
 
-  test('are refused when too large, too many, or the member stops', async () => {
+  test('are rejected if they are too large, if too many are pending, or if the member is stopping', async () => {
     const world = new World();
     assert.equal(await world.propose(2000), 'requestTooLarge');
     world.outcome = 'too-many-uncommitted';

@@ -31,13 +31,13 @@ interface Waiter {
   reject(error: unknown): void;
 }
 
-/** Beyond this number requests are refused with etcd's "too many requests". */
+/** Beyond this number requests are rejected with etcd's "too many requests". */
 const WAITERS_MAX = 5000;
 
 /**
- * The requests of this member on their way through the log. A request counts only in the term in which it was
- * proposed (SM-3). Once an entry of a later term has been applied, the old copy can never count, and the request is
- * proposed again: for clients the death of a leader is a delay, not an error.
+ * Tracks this member's requests from proposal to response. A request is valid only in the term in which it was proposed (SM-3). Once an
+ * entry of a later term has been applied, the old copy can never take effect, so the request is proposed again. Clients therefore see a
+ * leader failure as a delay, not as an error.
  */
 export class Proposals {
   readonly #options: ProposalsOptions;
@@ -58,9 +58,9 @@ export class Proposals {
   }
 
   /**
-   * Resolves with the response once the request is applied here. Rejects with the error that refuses it, or at the time limit, when the
-   * outcome is unknown. With `isForThisTerm` the request is rejected instead of proposed again if the term changes, because it may be wrong
-   * under another leader (LEASE-2).
+   * Resolves with the response once the request is applied here. Rejects with its error, or at the time limit, when the outcome is unknown.
+   * With `isForThisTerm` the request is rejected instead of proposed again if the term changes, because it may be wrong under another
+   * leader (LEASE-2).
    */
   propose(body: Body, isForThisTerm = false): Promise<Init<object>> {
     return new Promise((resolve, reject) => {
@@ -83,7 +83,7 @@ export class Proposals {
     else waiter.resolve(applied.response ?? {});
   }
 
-  /** To be called when there is a leader (again): requests that could not be proposed are proposed now. */
+  /** Called when there is a leader (again): requests that could not be proposed are proposed now. */
   leaderKnown(): void {
     for (const waiter of this.#waiters.values()) if (waiter.term === undefined) this.#proposeAgain(waiter);
   }
@@ -98,8 +98,8 @@ export class Proposals {
   }
 
   /**
-   * To be called when the state was replaced by a later one. It may or may not contain the requests under way, so
-   * they cannot be proposed again without the risk of applying them twice (SM-3).
+   * Called when the state was replaced by a later one. It may or may not contain the pending requests, so they cannot be proposed again
+   * without the risk of applying them twice (SM-3).
    */
   restored(): void {
     for (const waiter of this.#waiters.values()) {
@@ -118,7 +118,7 @@ export class Proposals {
   #tryPropose(waiter: Waiter): void {
     const { self, requestBytesMax } = this.#options;
     const term = this.#options.term();
-    // Raft keeps this data in memory until the next checkpoint but one.
+    // Raft keeps this data in memory for up to two checkpoints.
     const data = keepBytes(
       internalRequestCodec.encode({ ...waiter.body, proposer: self, id: waiter.id, term }),
     );

@@ -74,8 +74,8 @@ class World {
   }
 }
 
-describe('the driver of the core', () => {
-  test('NODE-2 appends leave before the write, promises after it, then it applies and advances', async () => {
+describe('the Raft driver', () => {
+  test('NODE-2 sends appends before the write and acknowledgements after it, then applies and advances', async () => {
     const world = new World();
     await world.give(
       ready({ entries: [entry(1)], messages: [message('append')], messagesAfterWrite: [message('ack')] }),
@@ -87,7 +87,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('NODE-1 what arrives during a write goes into the next one together', async () => {
+  test('NODE-1 entries that arrive during a write are batched into the next write', async () => {
     const world = new World();
     await world.give(ready({ entries: [entry(1)] }));
     await world.give(ready({ entries: [entry(2)], messages: [message('early')] }));
@@ -99,7 +99,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('a snapshot is written and restored by itself, before what follows it', async () => {
+  test('a snapshot is written and restored separately, before later entries', async () => {
     const world = new World();
     const metadata = { index: 9, term: 1, conf: confOf(['x']) };
     await world.give(
@@ -115,7 +115,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('what is committed and in the log is applied while the next write is under way, and reads are answered', async () => {
+  test('durable committed entries are applied, and reads are served, while the next write is in progress', async () => {
     const world = new World();
     await world.give(ready({ entries: [entry(1)] }));
     await world.finishWrite();
@@ -130,7 +130,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('a follower writes and acknowledges before it applies what came with that, a leader after', async () => {
+  test('a follower writes and acknowledges before it applies, and a leader applies first', async () => {
     const [follower, leader] = [new World(), new World()];
     for (const world of [follower, leader]) {
       await world.give(ready({ entries: [entry(1)] }));
@@ -145,7 +145,7 @@ describe('the driver of the core', () => {
     for (const world of [follower, leader]) await world.node.stop();
   });
 
-  test('NODE-3 what is committed waits until it is in the log itself, and what comes behind it with it', async () => {
+  test('NODE-3 a committed entry and all later ones are not applied until it is in the local log', async () => {
     const world = new World();
     await world.give(ready({ entries: [entry(1)] }));
     await world.give(ready({ entries: [entry(2)], committed: [entry(1)] }));
@@ -158,7 +158,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('NODE-3 an entry that takes the place of another is not applied before it has done so on disk', async () => {
+  test('NODE-3 an entry that replaces another is not applied until the replacement is on disk', async () => {
     const world = new World();
     await world.give(ready({ entries: [entry(1), entry(2)] }));
     await world.finishWrite();
@@ -170,7 +170,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('a change of the configuration is applied when all before it is advanced', async () => {
+  test('a configuration change is applied only after everything before it is advanced', async () => {
     const world = new World();
     const change: Entry = { ...entry(1), type: 'conf-change' };
     await world.give(ready({ entries: [change] }));
@@ -183,7 +183,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('nothing passes a snapshot that is to be restored', async () => {
+  test('nothing is applied ahead of a pending snapshot restore', async () => {
     const world = new World();
     const metadata = { index: 9, term: 1, conf: confOf(['x']) };
     await world.give(ready({ entries: [entry(1)] }));
@@ -196,7 +196,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('a message that breaks an invariant ends the node, and nothing of the turn is carried out', async () => {
+  test('a message that violates an invariant stops the node, and the rest of the round is discarded', async () => {
     const world = new World();
     world.step = ({ from }) => {
       world.waiting.push(ready({ messages: [message(from)] }));
@@ -211,14 +211,14 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('a commit index that moved costs no write of its own', async () => {
+  test('a new commit index alone does not cause a write', async () => {
     const world = new World();
     await world.give(ready({ hardState: { term: 1, vote: undefined, commit: 5 }, committed: [entry(5)] }));
     assert.deepEqual(world.trace, ['apply 5', 'advance']);
     await world.node.stop();
   });
 
-  test('what comes alone is taken in this turn of the event loop, what comes in a crowd at its end', async () => {
+  test('a single request is handled immediately, and concurrent requests at the end of the event loop iteration', async () => {
     const world = new World();
     const micro = (): Promise<void> => Promise.resolve();
     world.waiting.push(ready({ entries: [entry(1)] }));
@@ -239,7 +239,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('what comes just when everything else was done is done as well', async () => {
+  test('work that arrives just as the loop finishes is still handled', async () => {
     const world = new World();
     await world.give(ready({ entries: [entry(1)] }));
     world.writes.shift()?.();
@@ -255,7 +255,7 @@ describe('the driver of the core', () => {
     await world.node.stop();
   });
 
-  test('after the end nothing follows from a write that was under way', async () => {
+  test('a write that completes after the node has stopped has no effect', async () => {
     const world = new World();
     await world.give(ready({ entries: [entry(1)], messagesAfterWrite: [message('ack')] }));
     const stopped = world.node.stop();

@@ -21,24 +21,24 @@ export interface RaftNodeOptions {
   /** One unit of Raft's logical time. */
   readonly tickMs: number;
   /**
-   * Writes a record to the log. It is durable when the promise resolves. With `mayBlock` it may be durable when the call returns, which
-   * then returns undefined.
+   * Writes a record to the log. It is durable when the promise resolves. With `mayBlock`, the write may complete synchronously, in which
+   * case this returns undefined.
    */
   readonly append: (record: Init<WalRecord>, mayBlock: boolean) => Promise<void> | undefined;
   readonly send: (messages: readonly Message[]) => void;
   readonly apply: (entries: readonly Entry[]) => void;
-  /** Replaces the state by that of a snapshot, which is on disk already. */
+  /** Replaces the state with a snapshot that is already on disk. */
   readonly restore: (metadata: SnapshotMetadata) => Promise<void>;
   readonly reads: (reads: readonly ReadState[]) => void;
   readonly leadership: (state: SoftState) => void;
   /**
-   * Called when there is a new leader. Requests that are proposed within the call are part of its first appends, or of this round's
+   * Called when there is a new leader. Requests proposed during the call are included in the leader's first appends, or in this round's
    * messages to it.
    */
   readonly leaderKnown: () => void;
   /** Called just before each round, so that requests of this turn can still join it. */
   readonly beforeRound: () => void;
-  /** Called when the disk failed or an invariant broke: the process must end. */
+  /** Called when the disk has failed or an invariant was violated. The process must exit. */
   readonly fatal: (error: unknown) => void;
 }
 
@@ -58,11 +58,11 @@ interface Taken {
 }
 
 /**
- * The only driver of the core. `#take` and `#drive` are the loop in the README of `raft-consensus`, divided in two because disks can be
+ * Drives the Raft state machine. `#take` and `#drive` are the loop in the README of `raft-consensus`, divided in two because disks can be
  * slow: Readies are taken, and their messages sent, while an earlier write is in progress. `Rounds` decides when the loop runs. Entries
  * that are committed and already in the log on disk are applied before the next write, or during one.
  * Invariants
- *   NODE-1  one write at a time; what arrives meanwhile goes into the next one together
+ *   NODE-1  one write at a time; entries that arrive in the meantime are batched into the next
  *   NODE-2  Readies are persisted, applied and advanced in the order in which they came
  *   NODE-3  nothing is applied that is not in this member's own log on disk
  */
@@ -73,12 +73,12 @@ export class RaftNode {
   readonly #rounds: Rounds;
   #isDriving = false;
   #driving: Promise<void> | undefined;
-  /** A commit index that has moved, to be written with the next record. */
+  /** A new commit index, to be written with the next record. */
   #commitOnly: Ready['hardState'];
   #tickTimer: Timer | undefined;
   #isLeader = false;
   #leader: string | undefined;
-  /** Ticks that ran more than one interval late while this member led: a sign of a starved process. */
+  /** Ticks that ran more than one interval late while this member was the leader: a sign of a starved process. */
   lateHeartbeats = 0;
 
   constructor(options: RaftNodeOptions) {
@@ -87,7 +87,7 @@ export class RaftNode {
     this.#tick();
   }
 
-  /** Takes messages from other members. */
+  /** Handles messages from other members. */
   step(messages: readonly Message[]): void {
     try {
       for (const message of messages) this.#options.raft.step(message);
@@ -98,17 +98,17 @@ export class RaftNode {
     else this.wake();
   }
 
-  /** Runs a round at once; see `Rounds.runSoon`. */
+  /** Runs a round immediately; see `Rounds.runSoon`. */
   runSoon(): void {
     this.#rounds.runSoon();
   }
 
-  /** Runs a round soon, because the core was given something; see `Rounds.wake`. */
+  /** Schedules a round, because Raft has new input; see `Rounds.wake`. */
   wake(): void {
     this.#rounds.wake();
   }
 
-  /** Resolves when no write is under way any more. */
+  /** Resolves when no write is in progress. */
   async stop(): Promise<void> {
     this.#rounds.stop();
     this.#tickTimer?.cancel();
@@ -136,7 +136,7 @@ export class RaftNode {
     if (!this.#isDriving) this.#driving = this.#drive();
   }
 
-  /** The first half of the loop: takes the core's Readies, and does at once what need not wait for a write. */
+  /** The first half of the loop: takes Raft's Readies, and immediately does the work that need not wait for a write. */
   #take(): void {
     const { raft, send, leadership, leaderKnown, beforeRound } = this.#options;
     const { leader } = raft;
@@ -153,7 +153,7 @@ export class RaftNode {
         leadership(ready.softState);
       }
       this.#taken.push({ ready, isPersisted: false, isApplied: false });
-      // A leader's clients wait for this. A follower writes first, because the leader waits for that.
+      // A leader applies first, because its clients are waiting. A follower writes first, because the leader is waiting for that.
       if (this.#isLeader || this.#isDriving) this.#applyDurable();
       // Reads wait by themselves until their index is applied.
       if (ready.reads.length > 0) this.#options.reads(ready.reads);
@@ -163,9 +163,8 @@ export class RaftNode {
   /**
    * The second half of the loop: write, send the messages that had to wait for the write, restore, apply, advance. It never rejects.
    *
-   * It only awaits what is not done yet. So a lone client's write is taken, made durable, committed, applied and answered in one turn of
-   * the event loop if the disk is quick. `#isDriving` becomes false in the turn in which no Ready is left, so that the next round starts
-   * the loop again.
+   * It only awaits steps that are still pending, so on a fast disk a single client's write is persisted, committed, applied and answered in
+   * one event loop iteration. `#isDriving` becomes false as soon as no Ready is left, so that the next round starts the loop again.
    */
   async #drive(): Promise<void> {
     const { raft, send, restore } = this.#options;
@@ -212,7 +211,7 @@ export class RaftNode {
     const record = this.#recordOf(batch.map(({ ready }) => ready));
     let written: Promise<void> | undefined;
     if (record !== undefined) {
-      // With one entry, or a vote, the client or candidate waits for this write only.
+      // With a single entry or a vote, the client or candidate is waiting for just this write.
       const isLone = record.snapshot === null && (record.entries?.length ?? 0) <= 1;
       written = this.#options.append(record, isLone);
       if (written !== undefined) this.#applyDurable();
@@ -235,7 +234,7 @@ export class RaftNode {
     };
   }
 
-  /** Applies what is committed, as far as the log on disk reaches, up to the next snapshot to be restored (NODE-3). */
+  /** Applies committed entries that are on disk, up to the next snapshot to restore (NODE-3). */
   #applyDurable(): void {
     let unwritten = Number.POSITIVE_INFINITY;
     for (const taken of this.#taken) {

@@ -21,7 +21,7 @@ function reads(firstContext: number) {
 }
 
 describe('linearizable reads', () => {
-  test('READ-1 an answer to a question from before a restart answers none of after it', async () => {
+  test('READ-1 a read index response from before a restart does not confirm a read made after it', async () => {
     const before = reads(1000);
     const lost = assert.rejects(before.made.wait());
     before.made.beforeRound();
@@ -40,7 +40,7 @@ describe('linearizable reads', () => {
     after.made.stop();
   });
 
-  test('that are confirmed, and wait for entries, are refused at the end too', async () => {
+  test('confirmed reads that still wait for entries are rejected on shutdown too', async () => {
     const { made, asked } = reads(1);
     const refused = assert.rejects(made.wait(), { reason: 'stopped' });
     made.beforeRound();

@@ -5,7 +5,7 @@ import { EtcdError } from '../../core/errors.ts';
 export interface ReadsOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** The first number for contexts. Answers to requests from before a restart must not be taken for those of later ones. */
+  /** The first number for contexts. Answers to requests from before a restart must not be mistaken for those of later ones. */
   readonly firstContext: number;
   readonly readIndex: (context: string) => ReadOutcome;
   readonly applied: () => number;
@@ -24,7 +24,7 @@ interface Batch {
 const RETRY_MS = 500;
 
 /**
- * Linearizable reads. All reads of one turn of the event loop share one read-index request to the leader, and wait until this member has
+ * Linearizable reads. All reads of one event loop iteration share one read-index request to the leader, and wait until this member has
  * applied everything up to the returned index.
  * Invariants
  *   READ-1  a read is served from a state that contains every write acknowledged before the read arrived
@@ -81,7 +81,7 @@ export class LinearizableReads {
     for (const { batch } of ready) batch.done.resolve();
   }
 
-  /** To be called for a new leader, which knows nothing of earlier read-index requests. */
+  /** Called for a new leader, which knows nothing of earlier read-index requests. */
   leaderKnown(): void {
     for (const batch of [...this.#asked.values()]) this.#ask(batch);
   }
@@ -98,7 +98,7 @@ export class LinearizableReads {
 
   #ask(batch: Batch): void {
     this.#asked.delete(batch.context);
-    // A new context for each attempt, because a late answer to the previous one might come from a deposed leader.
+    // A new context for each attempt, because a late response to the previous one might come from a deposed leader.
     batch.context = String(++this.#contextCount);
     batch.askedMs = this.#options.clock.monotonic();
     this.#asked.set(batch.context, batch);

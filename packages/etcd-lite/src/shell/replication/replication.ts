@@ -52,7 +52,7 @@ export class Replication {
     });
   }
 
-  /** Takes messages from other members. */
+  /** Handles messages from other members. */
   step(messages: readonly Message[]): void {
     this.#batcher.received(messages);
     this.node.step(messages);
@@ -63,7 +63,7 @@ export class Replication {
     this.node.runSoon();
   }
 
-  /** Resolves when no write is under way any more. Stop `proposals` before it, or requests wait until they time out. */
+  /** Resolves when no write is in progress. Stop `proposals` first, or requests will wait until they time out. */
   async stop(): Promise<void> {
     await this.node.stop();
     this.#batcher.stop();

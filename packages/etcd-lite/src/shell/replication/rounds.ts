@@ -1,8 +1,8 @@
 import { Traffic } from '@kubelab/component-base';
 
 /**
- * Decides when the driver runs its next round. Requests that arrive together share a round at the end of the current turn of the event
- * loop, and so share one write. A lone request gets its round within the turn, so that its answer can leave at once.
+ * Decides when the driver runs its next round. Concurrent requests share a round, and so a write, at the end of the current event loop
+ * iteration. A single request gets its round within the iteration, so that its response is sent immediately.
  */
 export class Rounds {
   readonly #run: () => void;
@@ -18,7 +18,7 @@ export class Rounds {
     return this.#isStopped;
   }
 
-  /** To be called when there is something to do. */
+  /** Called when there is something to do. */
   wake(): void {
     if (this.#isAwake || this.#isStopped) return;
     this.#isAwake = true;

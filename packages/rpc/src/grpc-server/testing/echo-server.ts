@@ -65,7 +65,7 @@ export function echoServer(options: ServerOptions = {}): EchoServer {
   });
   server.addService(services.maintenance, {
     unary: {
-      // Gives a large answer.
+      // Gives a large response.
       Status: () => {
         events.push('status');
         return { version: VERSION };
