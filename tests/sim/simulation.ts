@@ -1,6 +1,5 @@
 import { type Random, seededRandom } from '@kubelab/component-base';
-import { checkLeaseEnds } from './checks/lease-ends.ts';
-import { LeasePromises } from './checks/leases.ts';
+import { checkLeaseEnds, LeasePromises } from './checks/leases.ts';
 import { Observed } from './checks/observed.ts';
 import { RaftSafety } from './checks/raft-safety.ts';
 import { Revisions } from './checks/revisions.ts';

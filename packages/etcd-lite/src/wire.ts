@@ -1,4 +1,4 @@
-import { type Int64, loadProto } from '@kubelab/rpc';
+import { type Init, type Int64, loadProto } from '@kubelab/rpc';
 import type {
   AlarmMember,
   AlarmRequest,
@@ -43,6 +43,9 @@ export interface InternalRequest {
   readonly auth: AuthChange | null;
   readonly header: AuthInfo | null;
 }
+
+/** The part of a request that a caller supplies. `Proposals` adds the rest. */
+export type RequestBody = Omit<Init<InternalRequest>, 'proposer' | 'id' | 'term'>;
 
 /** The user of a request, and the revision of the auth store at which it was identified. */
 export interface AuthInfo {

@@ -1,6 +1,6 @@
 import type { Operation } from '../clients/operation.ts';
 import { covers, type Keys } from '../clients/rich-request.ts';
-import type { Change } from './revisions.ts';
+import type { Change, Revisions } from './revisions.ts';
 import { deletionsOf } from './rich-order.ts';
 import { require } from './violation.ts';
 
@@ -59,5 +59,22 @@ export class LeasePromises {
     require(nowMs >= untilMs, 'lease-early', () =>
       `${key} vanished at revision ${revision}, ${(untilMs - nowMs).toFixed(0)} ms before lease ` +
       `${lease} was over`);
+  }
+}
+
+/** Checks that the end of a lease deletes all its keys in one revision. */
+export function checkLeaseEnds(operations: readonly Operation[], revisions: Revisions): void {
+  const asked = operations.flatMap(({ request }) => deletionsOf(request));
+  for (let revision = 2; revision <= revisions.last; revision++) {
+    const changes = revisions.at(revision);
+    for (const { key, value, previous } of changes) {
+      const lease = previous?.lease ?? 0;
+      if (value !== undefined || lease === 0 || asked.some((range) => covers(range, key))) continue;
+      for (const attached of revisions.range('', '\uffff', revision - 1)) {
+        const isGone = changes.some((change) => change.key === attached.key && change.value === undefined);
+        require(attached.lease !== lease || isGone, 'lease-ends', () =>
+          `lease ${lease} ended in revision ${revision}, and ${attached.key} is still there`);
+      }
+    }
   }
 }

@@ -7,7 +7,7 @@ export class Observed {
   readonly #revisions: Revisions;
   readonly #onNew: (change: Change) => void;
   /** The revision up to which each running member's store was read. */
-  readonly #looked = new WeakMap<Running, number>();
+  readonly #readUpTo = new WeakMap<Running, number>();
 
   constructor(revisions: Revisions, onNew: (change: Change) => void) {
     this.#revisions = revisions;
@@ -17,13 +17,13 @@ export class Observed {
   look(name: string, running: Running): void {
     requireOneConfiguration(name, running);
     const { store } = running.member.machine;
-    const from = (this.#looked.get(running) ?? 1) + 1;
+    const from = (this.#readUpTo.get(running) ?? 1) + 1;
     if (store.revision < from) {
       require(store.revision === from - 1, 'revision-forward', () =>
         `${name}: revision ${from - 1} → ${store.revision}`);
       return;
     }
-    this.#looked.set(running, store.revision);
+    this.#readUpTo.set(running, store.revision);
     const { log, start } = store.changesSince(Math.max(from, store.compactRevision));
     const changes = log.slice(start).map(
       (version): ReportedChange => ({

@@ -52,7 +52,7 @@ export class Revisions {
   }
 
   /** Whether the key was ever attached to the lease. */
-  hasHung(key: string, lease: number): boolean {
+  wasAttached(key: string, lease: number): boolean {
     return (this.#byKey.get(key) ?? []).some((change) => change.lease === lease);
   }
 

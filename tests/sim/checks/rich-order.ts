@@ -27,7 +27,7 @@ export function checkRich(operations: readonly Operation[], revisions: Revisions
     }
     if (request.type === 'time-to-live') {
       for (const key of keys)
-        require(revisions.hasHung(key, request.lease), 'wrong-answer', () =>
+        require(revisions.wasAttached(key, request.lease), 'wrong-answer', () =>
           `${key} is reported as attached to lease ${request.lease}, but never was`);
     }
   }

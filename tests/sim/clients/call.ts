@@ -127,7 +127,6 @@ export function isRefusal(err: unknown): boolean {
 const UNCERTAIN: ReadonlySet<EtcdError['reason']> = new Set([
   'timeout',
   'timeoutLeaderFail',
-  'timeoutWaitApplied',
   'stopped',
   'leaderChanged',
 ]);

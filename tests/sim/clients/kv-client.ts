@@ -35,7 +35,7 @@ export interface ClientWorld {
 
 const REQUEST_PAUSE_MS = 8;
 /** A client gives up on a response after this time, and the outcome stays unknown. */
-const PATIENCE_MS = 1500;
+const TIMEOUT_MS = 1500;
 
 /** A client that repeatedly sends a request to any member, waits for the response or gives up, and pauses. */
 export class KvClient {
@@ -91,7 +91,7 @@ export class KvClient {
         },
       );
     });
-    timeline.at(PATIENCE_MS, undefined, { event: 'patience', note }, () => this.#end(operation, 'unknown'));
+    timeline.at(TIMEOUT_MS, undefined, { event: 'patience', note }, () => this.#end(operation, 'unknown'));
     return operation;
   }
 

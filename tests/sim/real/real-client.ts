@@ -24,8 +24,8 @@ export interface RealClientOptions {
 }
 
 /** A client gives up on a response after this time, and the outcome stays unknown. */
-const PATIENCE_MS = 2000;
-const PATIENCE = { timeoutMs: PATIENCE_MS };
+const TIMEOUT_MS = 2000;
+const CALL_OPTIONS = { timeoutMs: TIMEOUT_MS };
 const LEASES_KNOWN_MAX = 12;
 const PINNED_RATE = 0.1;
 /** Mean pause between two requests. */
@@ -44,7 +44,7 @@ export class RealClient {
     this.#options = options;
     const { number, random, shared, requestSettings } = options;
     this.#requests = new Requests(`c${number}`, random, shared, requestSettings);
-    this.#run = this.#live();
+    this.#run = this.#loop();
   }
 
   async stop(): Promise<void> {
@@ -57,7 +57,7 @@ export class RealClient {
     return this.ask(member, this.#requests.probe());
   }
 
-  async #live(): Promise<void> {
+  async #loop(): Promise<void> {
     const { clock, random, own, pinned } = this.#options;
     while (!this.#isStopped) {
       const member = random.float() < PINNED_RATE ? pinned[random.int(pinned.length)] : own;
@@ -81,7 +81,7 @@ export class RealClient {
     operations.push(operation);
     try {
       operation.answer = isRichAsked(request)
-        ? await callRich(member, request, PATIENCE)
+        ? await callRich(member, request, CALL_OPTIONS)
         : await call(connection(member, clock), request);
       operation.outcome = 'ok';
     } catch (err) {
@@ -102,19 +102,19 @@ export class RealClient {
 /** Adapts a connection to the interface of the requests. Every call has a time limit. */
 function connection(client: EtcdClient, clock: Clock): Store {
   return {
-    put: (request) => client.put(request, PATIENCE),
-    deleteRange: (request) => client.deleteRange(request, PATIENCE),
-    range: (request) => client.range(request, PATIENCE),
-    txn: (request) => client.txn(request, PATIENCE),
-    compact: (request) => client.compact(request, PATIENCE),
-    leaseGrant: (request) => client.leaseGrant(request, PATIENCE),
-    leaseRevoke: (request) => client.leaseRevoke(request, PATIENCE),
+    put: (request) => client.put(request, CALL_OPTIONS),
+    deleteRange: (request) => client.deleteRange(request, CALL_OPTIONS),
+    range: (request) => client.range(request, CALL_OPTIONS),
+    txn: (request) => client.txn(request, CALL_OPTIONS),
+    compact: (request) => client.compact(request, CALL_OPTIONS),
+    leaseGrant: (request) => client.leaseGrant(request, CALL_OPTIONS),
+    leaseRevoke: (request) => client.leaseRevoke(request, CALL_OPTIONS),
     leaseKeepAlive: (id) => within(clock, client.leaseKeepAlive(id)),
   };
 }
 
 function within<T>(clock: Clock, promise: Promise<T>): Promise<T> {
-  const patience = clock.sleep(PATIENCE_MS).then(() => Promise.reject(new Error('no answer in time')));
+  const patience = clock.sleep(TIMEOUT_MS).then(() => Promise.reject(new Error('no answer in time')));
   return Promise.race([promise, patience]);
 }
 

@@ -96,17 +96,17 @@ export class Trial {
   }
 
   /**
-   * Empties the store, starts clients and watches, runs `misfortune`, waits for the recovery, and checks all observations. Throws
+   * Empties the store, starts clients and watches, runs `injectFaults`, waits for the recovery, and checks all observations. Throws
    * `Violation`.
    */
-  async chapter(misfortune: () => Promise<void>): Promise<Sums> {
+  async chapter(injectFaults: () => Promise<void>): Promise<Sums> {
     const base = await this.#sweep();
     const reportedHistory = new ReportedHistory(base);
     const watches = this.#watch(base + 1, reportedHistory);
     const clients = this.#startClients(base);
     try {
       const disturbances = this.#disturbWatches(watches);
-      await misfortune();
+      await injectFaults();
       disturbances.abort();
       await Promise.all(clients.map((client) => client.stop()));
       const last = await this.#settle(clients, watches, reportedHistory);

@@ -13,7 +13,7 @@ import { type NodeSettings, type Running, SimNode } from '../world/sim-node.ts';
 import { Timeline } from '../world/timeline.ts';
 
 /** A timeout in simulated time. An event that has not happened by then is assumed never to happen. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 /** A request and its state. */
 export interface Pending<T> {
@@ -103,9 +103,9 @@ export class Lab {
 
   /** Runs events until `check` returns true. */
   async until(what: string, check: () => boolean): Promise<void> {
-    const untilMs = this.timeline.nowMs + PATIENCE_MS;
+    const untilMs = this.timeline.nowMs + TIMEOUT_MS;
     while (!check()) {
-      if (this.timeline.nowMs > untilMs) throw new Error(`not within ${PATIENCE_MS} simulated ms: ${what}`);
+      if (this.timeline.nowMs > untilMs) throw new Error(`not within ${TIMEOUT_MS} simulated ms: ${what}`);
       await this.timeline.next();
       if (this.#failures.length > 0) throw this.#failures[0];
     }

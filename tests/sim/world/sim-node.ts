@@ -96,7 +96,7 @@ export class SimNode implements Endpoint {
   #peerListener = new PeerListener();
   #service: PeerServiceOptions | undefined;
   /** Raft id → the last stream whose messages are ignored. */
-  readonly #deaf = new Map<string, number>();
+  readonly #ignoredStreams = new Map<string, number>();
 
   constructor(
     name: string,
@@ -145,7 +145,7 @@ export class SimNode implements Endpoint {
     this.#isStopping = false;
     this.#lifeCount++;
     this.#peerListener = new PeerListener();
-    this.#deaf.clear();
+    this.#ignoredStreams.clear();
     this.#timeline.at(0, run, { event: 'start' }, () => {
       this.#startMember(run).then(
         (running) => {
@@ -203,7 +203,7 @@ export class SimNode implements Endpoint {
     if (isAnotherIncarnation(service.incarnations.of(raftId), incarnation)) return 'forgotten';
     if (isAnotherIncarnation(incarnationTo, service.incarnations.own)) service.onDataLossDetected();
     else service.onMet(raftId, urls);
-    return stream > (this.#deaf.get(raftId) ?? 0) ? 'yes' : 'no';
+    return stream > (this.#ignoredStreams.get(raftId) ?? 0) ? 'yes' : 'no';
   }
 
   deliver(messages: readonly Message[]): void {
@@ -298,7 +298,7 @@ export class SimNode implements Endpoint {
       hashKv: snapshotService(member).hashKv,
     });
     this.#service = service;
-    service.onStreams((raftId) => this.#deaf.set(raftId, this.#network.streamCount));
+    service.onStreams((raftId) => this.#ignoredStreams.set(raftId, this.#network.streamCount));
     peerListener.open(service);
   }
 

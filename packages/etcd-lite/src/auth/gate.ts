@@ -5,7 +5,7 @@ import { type AuthStore, ROOT } from '../core/auth/auth-store.ts';
 import { checkRoot, NOBODY } from '../core/auth/check-access.ts';
 import { EtcdError } from '../core/errors.ts';
 import type { Applied } from '../core/state-machine.ts';
-import type { AuthInfo, InternalRequest } from '../wire.ts';
+import type { AuthInfo, InternalRequest, RequestBody } from '../wire.ts';
 import type { Passwords } from './passwords.ts';
 import type { TokenProvider } from './token-provider.ts';
 
@@ -30,10 +30,8 @@ export interface GatedMember {
   readonly foundTo: number;
   readonly options: { readonly log: Logger };
   linearize(): Promise<void>;
-  propose(body: Body): Promise<Init<object>>;
+  propose(body: RequestBody): Promise<Init<object>>;
 }
-
-type Body = Omit<Init<InternalRequest>, 'proposer' | 'id' | 'term'>;
 
 export const NO_PASSWORD_TEXT = 'auth: authentication failed, password was given for no password user';
 
@@ -91,11 +89,11 @@ export class AuthGate {
   }
 
   /** Proposes a request as the user of the call. */
-  propose(body: Body, call: Credentials | undefined): Promise<Init<object>> {
+  propose(body: RequestBody, call: Credentials | undefined): Promise<Init<object>> {
     return this.isEnabled ? this.#proposeAs(body, call) : this.#member.propose(body);
   }
 
-  async #proposeAs(body: Body, call: Credentials | undefined): Promise<Init<object>> {
+  async #proposeAs(body: RequestBody, call: Credentials | undefined): Promise<Init<object>> {
     let header = await this.identify(call);
     for (;;) {
       try {
@@ -127,7 +125,7 @@ export class AuthGate {
       if (user.noPassword) throw new RpcError(StatusCode.UNKNOWN, NO_PASSWORD_TEXT);
       const { revision } = this.store;
       if (!(await passwords.matches(password, user.passwordHash))) {
-        this.#member.options.log.warn('a wrong password', { user: name });
+        this.#member.options.log.warn('wrong password', { user: name });
         throw new EtcdError('authFailed');
       }
       const authenticate = { name, tokenPrefix: tokens.newPrefix() };

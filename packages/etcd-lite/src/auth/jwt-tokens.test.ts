@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test';
 import { seededRandom } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { SignJWT } from 'jose';
-import { tokenProvider } from './auth-token-flag.ts';
+import { tokenProvider } from './index.ts';
 import type { TokenProvider } from './token-provider.ts';
 
 const PEM = { type: 'spki', format: 'pem' } as const;

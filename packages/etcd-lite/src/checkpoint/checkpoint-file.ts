@@ -1,12 +1,24 @@
 import { join } from 'node:path';
 import type { Disk, DiskFile } from '@kubelab/component-base';
+import {
+  bytesFieldSize,
+  numberFieldSize,
+  writeFieldHead,
+  writeNumberField,
+} from '@kubelab/component-base/protobuf';
 import { asBuffer, type Init } from '@kubelab/rpc';
 import type { KeyVersion } from '../core/mvcc/key-version.ts';
-import { encodeFrame, FRAME_HEADER_BYTES, frameAt, frameLength } from '../wal/frame.ts';
+import {
+  encodeFrame,
+  FRAME_HEADER_BYTES,
+  type Frame,
+  frameAt,
+  frameLength,
+  sealFrame,
+} from '../wal/frame.ts';
 import { FrameBuffer } from '../wal/frame-buffer.ts';
 import { hex16 } from '../wal/segment.ts';
 import { type CheckpointRecord, checkpointRecordCodec } from '../wire.ts';
-import { versionsFrame } from './versions-frame.ts';
 
 /** A record to write: key versions in the store's own encoding, or any other part of the state. */
 export type StateRecord =
@@ -151,4 +163,25 @@ export async function* readCheckpoint(
   } finally {
     await file.close();
   }
+}
+
+/** Tags of `CheckpointRecord.versions` and of the fields of `StoredVersion`. */
+const TAGS = { versions: 0x12, kv: 0x0a, sub: 0x10 };
+
+/** Creates a record with these versions, copied from the slabs that hold them. */
+function versionsFrame(buffer: FrameBuffer, versions: readonly KeyVersion[], previous: number): Frame {
+  const length = versions.reduce((sum, version) => sum + bytesFieldSize(storedSize(version)), 0);
+  const bytes = buffer.frame(length);
+  let at = FRAME_HEADER_BYTES;
+  for (const version of versions) {
+    at = writeFieldHead(bytes, at, TAGS.versions, storedSize(version));
+    at = writeFieldHead(bytes, at, TAGS.kv, version.wireLength);
+    version.copyWire(bytes, at);
+    at = writeNumberField(bytes, at + version.wireLength, TAGS.sub, version.sub);
+  }
+  return { bytes, checksum: sealFrame(bytes, length, previous) };
+}
+
+function storedSize({ wireLength, sub }: KeyVersion): number {
+  return bytesFieldSize(wireLength) + numberFieldSize(sub);
 }

@@ -28,10 +28,6 @@ const TABLE = {
   stopped: [StatusCode.UNAVAILABLE, 'server stopped'],
   timeout: [StatusCode.UNAVAILABLE, 'request timed out'],
   timeoutLeaderFail: [StatusCode.UNAVAILABLE, 'request timed out, possibly due to previous leader failure'],
-  timeoutWaitApplied: [
-    StatusCode.UNAVAILABLE,
-    'request timed out, waiting for the applied index took too long',
-  ],
   badLeaderTransferee: [StatusCode.FAILED_PRECONDITION, 'bad leader transferee'],
   // As in etcd 3.5, whose clients only try the next endpoint for this code.
   learnerNotSupported: [StatusCode.UNAVAILABLE, 'rpc not supported for learner'],

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
-import { GrowingCluster, type Program } from '../testing/growing-cluster.ts';
-import { MAIN } from '../testing/processes.ts';
+import { GrowingCluster } from '../testing/growing-cluster.ts';
+import { MAIN, type Program } from '../testing/processes.ts';
 import { isInstalled } from '../testing/targets.ts';
 
 const PROGRAMS: readonly Program[] = [['etcd'], [process.execPath, MAIN]];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { GrowingCluster, type Program } from '../testing/growing-cluster.ts';
-import { MAIN } from '../testing/processes.ts';
+import { GrowingCluster } from '../testing/growing-cluster.ts';
+import { MAIN, type Program } from '../testing/processes.ts';
 import { isInstalled } from '../testing/targets.ts';
 
 const NAMES = ['m1', 'm2', 'm3'];

@@ -72,7 +72,7 @@ describe('replacing members, forcing a new cluster, and failed joins', {
   test('--force-new-cluster turns the surviving member into a cluster with all its data', async () => {
     cluster = await GrowingCluster.of(NAMES, 'm4');
     ledger = new Ledger(cluster, 'm1');
-    await ledger.goesOn();
+    await ledger.waitForWrites();
     await ledger.stop();
     for (const name of NAMES) await cluster.end(name);
     cluster.start('m1', NAMES, '--force-new-cluster');

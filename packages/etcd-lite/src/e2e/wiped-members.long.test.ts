@@ -44,7 +44,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     const leader = await cluster.leader(...NAMES);
     const others = NAMES.filter((name) => name !== leader);
     ledger = new Ledger(cluster, ...others);
-    await ledger.goesOn();
+    await ledger.waitForWrites();
     await cluster.wipe(leader);
     cluster.start(leader, NAMES);
     await cluster.isWhole(...NAMES);
@@ -56,7 +56,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     cluster = await GrowingCluster.of(NAMES);
     ledger = new Ledger(cluster, 'm1', 'm2');
     await cluster.end('m3');
-    await ledger.goesOn();
+    await ledger.waitForWrites();
     // m3 lacks acknowledged writes. It could become leader with the vote of an m1 that has lost its data.
     await cluster.end('m2');
     await ledger.stop();

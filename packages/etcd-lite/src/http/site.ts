@@ -1,14 +1,14 @@
+import { CLUSTER_VERSION, ETCD_VERSION } from '../services/maintenance.ts';
 import type { Member } from '../shell/member.ts';
 import { type AccessOptions, withAccess } from './access.ts';
 import { gateway } from './gateway/gateway.ts';
 import { checkHandlers, HealthCounts, healthHandler, probed } from './health.ts';
 import { logViewHandler } from './log-view.ts';
-import { type HttpHandler, plainText } from './message.ts';
+import { type HttpHandler, onlyGet, plainText } from './message.ts';
 import { metricsHandler } from './metrics/handler.ts';
 import { serverFamilies } from './metrics/server-families.ts';
 import { storeFamilies } from './metrics/store-families.ts';
 import type { RpcTable } from './rpc-table.ts';
-import { versionHandler } from './version.ts';
 
 export interface SiteOptions extends AccessOptions {
   /** `--enable-grpc-gateway` */
@@ -52,3 +52,9 @@ export function makeSite(member: Member, rpcs: RpcTable, options: SiteOptions): 
 }
 
 const notFound: HttpHandler = () => plainText(404, '404 page not found');
+
+const versionHandler = onlyGet(() => ({
+  status: 200,
+  headers: { 'content-type': 'application/json' },
+  body: JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION }),
+}));

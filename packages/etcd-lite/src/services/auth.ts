@@ -15,7 +15,7 @@ import {
   PermissionType,
 } from '@kubelab/rpc/etcd';
 import { NO_PASSWORD_TEXT } from '../auth/gate.ts';
-import { type Credentials, POLICY } from '../auth/index.ts';
+import type { Credentials } from '../auth/index.ts';
 import { ROOT } from '../core/auth/auth-store.ts';
 import { checkRoot } from '../core/auth/check-access.ts';
 import { EtcdError } from '../core/errors.ts';
@@ -133,6 +133,25 @@ export function authService(member: Member) {
     RoleRevokePermission: change('roleRevokePermission'),
   };
 }
+
+/**
+ * The role that each RPC requires regardless of its request, keyed by path. Other RPCs are authorized per request: keys and leases in
+ * `services/` and `apply`, users and roles in `apply`.
+ */
+const POLICY: Readonly<Record<string, 'root' | 'user'>> = {
+  '/etcdserverpb.Cluster/MemberAdd': 'root',
+  '/etcdserverpb.Cluster/MemberRemove': 'root',
+  '/etcdserverpb.Cluster/MemberUpdate': 'root',
+  '/etcdserverpb.Cluster/MemberPromote': 'root',
+  '/etcdserverpb.Cluster/MemberList': 'user',
+  '/etcdserverpb.Maintenance/Defragment': 'root',
+  '/etcdserverpb.Maintenance/Snapshot': 'root',
+  '/etcdserverpb.Maintenance/Hash': 'root',
+  '/etcdserverpb.Maintenance/HashKV': 'root',
+  '/etcdserverpb.Maintenance/MoveLeader': 'root',
+  '/etcdserverpb.Maintenance/Downgrade': 'root',
+  '/etcdserverpb.Maintenance/Status': 'user',
+};
 
 /** Rejects callers without the role that an RPC needs, independent of the request. */
 export function authGuard({ auth }: Member): Guard {

@@ -3,9 +3,9 @@ import { DowngradeAction, type DowngradeRequest, type DowngradeResponse } from '
 import { EtcdError } from '../core/errors.ts';
 import type { Member } from '../shell/member.ts';
 import { header } from './header.ts';
+import { CLUSTER_VERSION } from './maintenance.ts';
 
 /** The API is that of 3.5, and etcd goes back one minor version at a time. */
-const CLUSTER_VERSION = '3.5.0';
 const TARGET_VERSION = '3.4';
 
 /**

@@ -15,6 +15,7 @@ import { checkKeys, checkLeaseKeys, isRoot } from '../core/auth/check-access.ts'
 import { EtcdError } from '../core/errors.ts';
 import { LEASE_TTL_MAX } from '../core/lessor.ts';
 import { keyBytes, keyRange } from '../core/mvcc/keys.ts';
+import { requestTimeoutMs } from '../shell/limits.ts';
 import type { Member } from '../shell/member.ts';
 import type { PeerQuestion } from '../transport/peer-types.ts';
 import { header, withHeader } from './header.ts';
@@ -24,7 +25,7 @@ export function leaseService(member: Member) {
   const { machine, options, auth } = member;
   // A lease must outlive an election, or every failover would lose it.
   const ttlMin = Math.ceil((1.5 * options.electionMs) / 1000);
-  const leaderTimeoutMs = 5000 + 2 * options.electionMs;
+  const leaderTimeoutMs = requestTimeoutMs(options.electionMs);
 
   async function grant(
     { ID, TTL }: LeaseGrantRequest,

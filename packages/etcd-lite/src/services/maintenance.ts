@@ -16,6 +16,10 @@ import { header, withHeader } from './header.ts';
 
 /** Clients enable features by this version: Kubernetes requires at least 3.5.13 for consistent reads from its watch cache. */
 export const ETCD_VERSION = '3.5.21';
+/** etcd reports the version that all members support. Here all members have the same version. */
+export const CLUSTER_VERSION = ETCD_VERSION.replace(/\.\d+$/, '.0');
+/** The version of the database schema, which is that of etcd 3.5. */
+export const STORAGE_VERSION = '3.5.0';
 
 /** etcd's Maintenance service. */
 export function maintenanceService(member: Member) {
@@ -35,7 +39,7 @@ export function maintenanceService(member: Member) {
       raftTerm: term,
       raftAppliedIndex: applied,
       isLearner,
-      storageVersion: '3.5.0',
+      storageVersion: STORAGE_VERSION,
       errors: [
         ...(member.leadership.leader === undefined ? ['etcdserver: no leader'] : []),
         ...machine.state.alarms

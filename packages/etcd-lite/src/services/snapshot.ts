@@ -14,13 +14,12 @@ import { hashBuckets } from '../schema/hash-buckets.ts';
 import type { Member } from '../shell/member.ts';
 import { inSlices, nextTurn } from '../slices.ts';
 import { header } from './header.ts';
+import { STORAGE_VERSION } from './maintenance.ts';
 
 /** Number of database bytes in one response, as in etcd. */
 const BLOB_BYTES = 32 * 1024;
 /** Number of responses written in one turn while the client keeps up. */
 const BLOBS_PER_TURN = 8;
-/** Version of the database schema, which is that of etcd 3.5. */
-export const STORAGE_VERSION = '3.5.0';
 
 /** The parts of etcd's Maintenance service that read the whole store. They work in slices, between which other requests are served. */
 export function snapshotService(member: Member) {

@@ -5,6 +5,7 @@ import type { KeyValueHash } from '../core/mvcc/hash-kv.ts';
 import type { EtcdFlags } from '../flags/check.ts';
 import type { PeerServiceOptions } from '../transport/peer-types.ts';
 import type { Member } from './member.ts';
+import { requestTimeoutMs } from './limits.ts';
 
 /** The hash of a member's history up to a revision, and the member's revision at that time. */
 export type MemberHash = Pick<KeyValueHash, 'hash' | 'compactRevision'> & { readonly revision: number };
@@ -39,7 +40,7 @@ export async function startCorruptionCheck(
     own: async (revision) => memberHash(await hashKv({ revision })),
     others: () => [...member.clusterView.others().keys()],
     ask: async (raftId, revision) => {
-      const timeoutMs = ASK_TIMEOUT_MS + 2 * electionMs;
+      const timeoutMs = requestTimeoutMs(electionMs);
       return memberHash(await member.askPeer<HashKVResponse>(raftId, 'HashKV', { revision }, timeoutMs));
     },
     linearize: () => member.linearize(),
@@ -55,8 +56,6 @@ export async function startCorruptionCheck(
   if (intervals.length > 0) check.every(Math.min(...intervals));
   return () => check.stop();
 }
-
-const ASK_TIMEOUT_MS = 5000;
 
 function memberHash({ header, hash, compactRevision }: Init<HashKVResponse>): MemberHash {
   return { hash: hash ?? 0, compactRevision: compactRevision ?? 0, revision: header?.revision ?? 0 };

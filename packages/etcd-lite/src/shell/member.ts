@@ -11,7 +11,7 @@ import type { Wal } from '../wal/wal.ts';
 import { type InternalRequest, internalRequestCodec } from '../wire.ts';
 import { MemberCounts } from './counts.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
-import { DEFAULT_TUNING, type Tuning } from './limits.ts';
+import { DEFAULT_TUNING, requestTimeoutMs, type Tuning } from './limits.ts';
 import type { ClusterView } from './membership/cluster-view.ts';
 import { MembershipManager, type MembershipManagerOptions } from './membership/membership-manager.ts';
 import type { Checkpointer } from './replication/checkpointer.ts';
@@ -35,8 +35,6 @@ export interface MemberOptions extends StartUpOptions, MembershipManagerOptions 
   /** The connection to the other members; default: gRPC. */
   readonly makePeers?: (options: PeersOptions) => PeerTransport;
 }
-
-const REQUEST_TIMEOUT_MS = 5000;
 
 /** One etcd member: its state, its Raft node, and the requests that wait for either. Services use only this class, and not its parts. */
 export class Member {
@@ -329,7 +327,7 @@ export class Member {
       peers: this.#peers,
       clock,
       tickMs: heartbeatMs,
-      timeoutMs: REQUEST_TIMEOUT_MS + 2 * electionMs,
+      timeoutMs: requestTimeoutMs(electionMs),
       requestBytesMax: this.tuning.requestBytesMax,
       firstId: clock.now() * 1024,
       append: (record, mayBlock) => this.counts.timeWrite(() => this.#wal.append(record, mayBlock)),
@@ -364,7 +362,7 @@ export class Member {
   #makeReads(): LinearizableReads {
     return new LinearizableReads({
       clock: this.options.clock,
-      timeoutMs: REQUEST_TIMEOUT_MS + 2 * this.options.electionMs,
+      timeoutMs: requestTimeoutMs(this.options.electionMs),
       firstContext: this.options.clock.now() * 1024,
       readIndex: (context) => this.raft.readIndex(context),
       applied: () => this.#applied,

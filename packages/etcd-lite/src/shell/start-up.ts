@@ -7,7 +7,6 @@ import { entryFromWire, entryToWire, hardStateToWire } from '../transport/messag
 import type { WalContents } from '../wal/recovery.ts';
 import { CheckpointMissingError, LogMissingError, parseSegmentFile } from '../wal/segment.ts';
 import { Wal } from '../wal/wal.ts';
-import { refuseEtcdData } from './etcd-data.ts';
 import { entriesToBeAlone } from './membership/force-new-cluster.ts';
 import {
   type Founding,
@@ -54,6 +53,19 @@ export interface StartUpOptions {
 /** Interval at which a full disk is checked again. */
 const FULL_DISK_PAUSE_MS = 500;
 
+/** The data directory belongs to a real etcd. It has another format, and must not be changed. */
+class EtcdDataError extends Error {
+  constructor(dataDir: string) {
+    const database = join(dataDir, 'member', 'snap', 'db');
+    super(
+      `--data-dir ${dataDir} contains data in etcd's format (${database}). To convert it, run ` +
+        "'etcdctl snapshot save FILE' while that etcd runs and 'kubelab etcd-lite restore FILE --data-dir NEW …', " +
+        `or, once it is stopped, 'kubelab etcd-lite restore ${database} --skip-hash-check --data-dir NEW …'`,
+    );
+    this.name = 'EtcdDataError';
+  }
+}
+
 /** The data directory belongs to another member or another cluster. */
 export class ForeignDataError extends Error {
   constructor(folder: string, found: string, expected: string) {
@@ -78,7 +90,7 @@ export class RestoredStateMissingError extends Error {
 /** Loads the data on disk: the newest checkpoint, and the log from there on. */
 export async function startUp(options: StartUpOptions): Promise<Started> {
   const { disk, dataDir, clock, log, walSegmentBytes } = options;
-  await refuseEtcdData(disk, dataDir);
+  if ((await disk.list(join(dataDir, 'member', 'snap'))).includes('db')) throw new EtcdDataError(dataDir);
   const folder = join(dataDir, 'member');
   const snapFolder = join(folder, 'snap');
   const walFolder = options.walDir ?? join(folder, 'wal');

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { must } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { endProcess, freePort, type TestStore } from '@kubelab/rpc/testing';
-import { type Target, targets } from './targets.ts';
+import { BothStores } from './both.ts';
+import { targets } from './targets.ts';
 
 /** The output of a command, with the parts that differ between stores or runs normalized. */
 export interface Said {
@@ -73,7 +74,7 @@ export class EtcdctlPair {
     this.#sides = sides;
   }
 
-  static readonly skip: Target['skip'] = targets.find(({ skip }) => skip !== false)?.skip ?? false;
+  static readonly skip = BothStores.skip;
 
   static async start(): Promise<EtcdctlPair> {
     const stores = await Promise.all(targets.map((target) => target.start()));

@@ -1,16 +1,13 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { createWriteStream, readFileSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { EtcdClient } from '@kubelab/rpc/client';
+import type { EtcdClient } from '@kubelab/rpc/client';
 import { endProcess, freePort } from '@kubelab/rpc/testing';
-import { MAIN } from './processes.ts';
-
-/** A program that takes etcd's flags, with the arguments that come before them. */
-export type Program = readonly [command: string, ...before: string[]];
+import { clientOf, leaderAmong, MAIN, type Program, spawnMember } from './processes.ts';
+import { runProgram } from './snapshot-tools.ts';
 
 interface GrownMember {
   readonly name: string;
@@ -87,26 +84,19 @@ export class GrowingCluster {
   /** `others` are the members that `--initial-cluster` names beside the member itself. */
   start(name: string, others: readonly string[] = [], ...flags: string[]): ChildProcess {
     const member = this.member(name);
-    const [command, ...before] = this.#program;
-    const child = spawn(
-      command,
-      [
-        ...before,
-        `--name=${name}`,
-        `--data-dir=${this.dataDir(name)}`,
-        `--listen-client-urls=${member.client}`,
-        `--advertise-client-urls=${member.client}`,
-        `--listen-peer-urls=${member.peer}`,
-        `--initial-advertise-peer-urls=${member.peer}`,
-        this.initialCluster(...others, name),
-        ...this.#flags,
-        ...flags,
-      ],
-      { stdio: ['ignore', 'ignore', 'pipe'] },
-    );
-    child.stderr?.pipe(createWriteStream(join(this.folder, `${name}.log`), { flags: 'a' }));
-    member.child = child;
-    return child;
+    const args = [
+      `--name=${name}`,
+      `--data-dir=${this.dataDir(name)}`,
+      `--listen-client-urls=${member.client}`,
+      `--advertise-client-urls=${member.client}`,
+      `--listen-peer-urls=${member.peer}`,
+      `--initial-advertise-peer-urls=${member.peer}`,
+      this.initialCluster(...others, name),
+      ...this.#flags,
+      ...flags,
+    ];
+    member.child = spawnMember(this.#program, args, join(this.folder, `${name}.log`));
+    return member.child;
   }
 
   async end(name: string, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
@@ -128,15 +118,7 @@ export class GrowingCluster {
 
   /** The name of the leader, according to itself. */
   leader(...names: string[]): Promise<string> {
-    return eventually('a leader', async () => {
-      for (const name of names) {
-        const client = this.client(name);
-        const status = await client.status().catch(() => undefined);
-        client.close();
-        if (status !== undefined && status.leader === status.header.memberId) return name;
-      }
-      return undefined;
-    });
+    return leaderAmong(names.map((name) => ({ name, clientUrl: this.member(name).client })));
   }
 
   /** Resolves when exactly these members form the cluster, all of them are voters, and each serves. */
@@ -169,19 +151,14 @@ export class GrowingCluster {
   }
 
   client(...names: string[]): EtcdClient {
-    const endpoints = names.map((name) => this.member(name).client);
-    return new EtcdClient({ endpoints, log: silentLogger, clock: realClock });
+    return clientOf(names.map((name) => this.member(name).client));
   }
 
   /** The output, also if it is an error. */
-  etcdctl(at: string, ...args: string[]): Promise<string> {
-    const env = { ...process.env, ETCDCTL_API: '3' };
+  async etcdctl(at: string, ...args: string[]): Promise<string> {
     const all = [`--endpoints=${this.endpoints(at)}`, '--command-timeout=8s', ...args];
-    return new Promise((resolve) => {
-      execFile('etcdctl', all, { env, timeout: 15_000 }, (_error, stdout, stderr) =>
-        resolve(stdout + stderr),
-      );
-    });
+    const { stdout, stderr } = await runProgram(['etcdctl'], all);
+    return stdout + stderr;
   }
 
   /** The id of a member that the cluster knows by this peer URL, in hexadecimal. */

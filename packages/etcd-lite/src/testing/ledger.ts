@@ -20,7 +20,7 @@ export class Ledger {
   }
 
   /** Resolves when some more writes were acknowledged. */
-  async goesOn(): Promise<void> {
+  async waitForWrites(): Promise<void> {
     const before = this.count;
     await eventually('writes continue', () => this.count > before + 20, 20_000);
   }

@@ -13,6 +13,9 @@ export const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url));
 
 const TERMINATION_MESSAGES_LENGTH = 6000;
 
+/** A program that takes etcd's flags, with the arguments that come before them. */
+export type Program = readonly [command: string, ...before: string[]];
+
 export interface MemberProcess {
   readonly name: string;
   readonly clientUrl: string;
@@ -25,8 +28,8 @@ export interface ProcessClusterOptions {
   readonly flags?: readonly string[];
   /** `https` requires flags that name certificates. */
   readonly scheme?: 'http' | 'https';
-  /** A program that takes etcd's flags, with the arguments that come before them; default: etcd-lite. */
-  readonly program?: readonly [command: string, ...before: string[]];
+  /** Default: etcd-lite. */
+  readonly program?: Program;
   /** Puts a proxy or similar in front of a member's listen URL, and returns the URL at which others reach it. */
   readonly front?: (url: string, name: string, side: 'client' | 'peer') => Promise<string>;
   /** Default: a folder of the cluster that is deleted at the end. */
@@ -39,14 +42,14 @@ export interface ProcessClusterOptions {
 export class ProcessCluster {
   readonly folder: string;
   readonly members: readonly MemberProcess[];
-  readonly #program: readonly [string, ...string[]];
+  readonly #program: Program;
   readonly #args: readonly (readonly string[])[];
 
   private constructor(
     folder: string,
     members: MemberProcess[],
     args: string[][],
-    program: readonly [string, ...string[]] = [process.execPath, MAIN],
+    program: Program = [process.execPath, MAIN],
   ) {
     this.folder = folder;
     this.members = members;
@@ -101,19 +104,14 @@ export class ProcessCluster {
   }
 
   client(endpoints = this.endpoints): EtcdClient {
-    return new EtcdClient({ endpoints, log: silentLogger, clock: realClock });
+    return clientOf(endpoints);
   }
 
   startMember(name: string): void {
     const at = this.members.findIndex((each) => each.name === name);
     const member = this.members[at];
     if (member === undefined) throw new Error(`no member ${name}`);
-    const [command, ...before] = this.#program;
-    const child = spawn(command, [...before, ...(this.#args[at] ?? [])], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-    child.stderr?.pipe(createWriteStream(member.log, { flags: 'a' }));
-    member.child = child;
+    member.child = spawnMember(this.#program, this.#args[at] ?? [], member.log);
   }
 
   async end(name: string, signal: NodeJS.Signals): Promise<void> {
@@ -138,24 +136,7 @@ export class ProcessCluster {
 
   /** The name of the leader, according to itself. */
   leader(): Promise<string> {
-    return eventually(
-      'a leader',
-      async () => {
-        for (const { name, clientUrl } of this.members) {
-          const client = this.client([clientUrl]);
-          try {
-            const { leader, header } = await client.status(undefined, { timeoutMs: 1000 });
-            if (leader === header.memberId) return name;
-          } catch {
-            // This member is down; the next one may be the leader.
-          } finally {
-            client.close();
-          }
-        }
-        return undefined;
-      },
-      20_000,
-    );
+    return leaderAmong(this.members);
   }
 
   /**
@@ -179,4 +160,33 @@ export class ProcessCluster {
     for (const { child } of this.members) if (child !== undefined) await endProcess(child);
     await rm(this.folder, { recursive: true, force: true });
   }
+}
+
+export function clientOf(endpoints: readonly string[]): EtcdClient {
+  return new EtcdClient({ endpoints, log: silentLogger, clock: realClock });
+}
+
+/** Starts a member and appends its standard error to the file `log`. */
+export function spawnMember(
+  [command, ...before]: Program,
+  args: readonly string[],
+  log: string,
+): ChildProcess {
+  const child = spawn(command, [...before, ...args], { stdio: ['ignore', 'ignore', 'pipe'] });
+  child.stderr.pipe(createWriteStream(log, { flags: 'a' }));
+  return child;
+}
+
+/** Waits until one of the members reports that it is the leader, and returns its name. Members that are down are skipped. */
+export function leaderAmong(members: readonly Pick<MemberProcess, 'name' | 'clientUrl'>[]): Promise<string> {
+  const find = async (): Promise<string | undefined> => {
+    for (const { name, clientUrl } of members) {
+      const client = clientOf([clientUrl]);
+      const status = await client.status(undefined, { timeoutMs: 1000 }).catch(() => undefined);
+      client.close();
+      if (status !== undefined && status.leader === status.header.memberId) return name;
+    }
+    return undefined;
+  };
+  return eventually('a leader', find, 20_000);
 }

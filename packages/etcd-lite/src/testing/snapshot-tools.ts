@@ -2,11 +2,9 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { eventually } from '@kubelab/component-base/testing';
 import type { EtcdClient } from '@kubelab/rpc/client';
-import { MAIN, ProcessCluster } from './processes.ts';
+import { MAIN, ProcessCluster, type Program } from './processes.ts';
 
 const run = promisify(execFile);
-
-export type Program = readonly [command: string, ...before: string[]];
 
 export const PROGRAMS = {
   etcd: { serve: ['etcd'], restore: ['etcdctl', 'snapshot', 'restore'] },

@@ -99,7 +99,7 @@ export class PeerLink {
   }
 
   async ask<T>(question: PeerQuestion, request: object, timeoutMs: number): Promise<T> {
-    return (await this.#channelThere()).unary<T>(peerService, question, request, {
+    return (await this.#currentChannel()).unary<T>(peerService, question, request, {
       metadata: this.#metadata,
       timeoutMs,
     });
@@ -107,7 +107,7 @@ export class PeerLink {
 
   /** Opens a separate stream for one snapshot. */
   async snapshotStream(): Promise<SnapshotStream> {
-    return (await this.#channelThere()).bidi(peerService, 'Snapshot', { metadata: this.#metadata });
+    return (await this.#currentChannel()).bidi(peerService, 'Snapshot', { metadata: this.#metadata });
   }
 
   /** Sets the URLs at which the other member may be reached from now on. */
@@ -128,7 +128,7 @@ export class PeerLink {
     this.#channel?.close();
   }
 
-  async #channelThere(): Promise<Channel> {
+  async #currentChannel(): Promise<Channel> {
     const client = await import('@kubelab/rpc/client');
     if (this.#isClosed) throw new Error('the link has been closed');
     if (this.#channel?.url === this.#url) return this.#channel;

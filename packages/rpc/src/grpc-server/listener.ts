@@ -101,16 +101,16 @@ export class Listener {
       // The rest of the preface is still to come.
       if (isHttp2 && length < PREFACE.length) return;
       stop();
-      if (isHttp2) return this.#meet(socket, start.subarray(PREFACE.length));
+      if (isHttp2) return this.#checkFirstFrames(socket, start.subarray(PREFACE.length));
       socket.unshift(start);
       if (this.#options.allowHttp1) this.#options.onHttp1(socket);
       else socket.destroy();
     };
-    const stop = this.#hear(socket, look, () => socket.destroy());
+    const stop = this.#readHandshake(socket, look, () => socket.destroy());
   }
 
-  /** Passes a plain-text HTTP/2 connection to the server once its first headers have been checked. `said` is what followed the preface. */
-  #meet(socket: net.Socket, said: Buffer): void {
+  /** Passes a plain-text HTTP/2 connection on once its first headers have been checked. `received` is what followed the preface. */
+  #checkFirstFrames(socket: net.Socket, received: Buffer): void {
     const frames = new FirstFrames();
     const act = (verdict: Verdict): void => {
       if (verdict.kind === 'wait') return;
@@ -121,12 +121,12 @@ export class Listener {
       this.#options.onHttp2(socket);
     };
     const look = (piece: Buffer): void => act(frames.next(piece));
-    const stop = this.#hear(socket, look, () => act(frames.end()));
-    act(frames.next(said));
+    const stop = this.#readHandshake(socket, look, () => act(frames.end()));
+    act(frames.next(received));
   }
 
   /** Passes a new client's bytes to `take` until the returned function is called. The handshake timeout applies. */
-  #hear(socket: net.Socket, take: (piece: Buffer) => void, onTimeout: () => void): () => void {
+  #readHandshake(socket: net.Socket, take: (piece: Buffer) => void, onTimeout: () => void): () => void {
     const timer = setTimeout(onTimeout, this.#options.handshakeTimeoutMs);
     const look = (): void => {
       const piece = socket.read() as Buffer | null;

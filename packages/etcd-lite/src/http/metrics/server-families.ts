@@ -1,11 +1,10 @@
 import { StatusCode, statusName } from '@kubelab/rpc';
 import { NO_QUOTA_BYTES } from '../../shell/limits.ts';
 import type { Member } from '../../shell/member.ts';
-import { ETCD_VERSION } from '../../services/maintenance.ts';
+import { CLUSTER_VERSION, ETCD_VERSION } from '../../services/maintenance.ts';
 import type { PeerTransport } from '../../transport/peers.ts';
 import type { HealthCounts } from '../health.ts';
 import type { RpcTable } from '../rpc-table.ts';
-import { CLUSTER_VERSION } from '../version.ts';
 import { counter, type Family, gauge, histogram, labelled } from './family.ts';
 
 /** `etcd_server_*`, `etcd_disk_*`, `etcd_network_*`: metrics of the member and its role in the cluster. */
@@ -18,7 +17,7 @@ export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCou
     gauge('etcd_server_has_leader', 'Whether a leader is known: 1 if so, else 0.', () =>
       Number(leadership.leader !== undefined),
     ),
-    gauge('etcd_server_is_leader', 'Whether this member leads: 1 if so, else 0.', () =>
+    gauge('etcd_server_is_leader', 'Whether this member is the leader: 1 if so, else 0.', () =>
       Number(leadership.isLeader),
     ),
     gauge('etcd_server_is_learner', 'Whether this member is a learner: 1 if so, else 0.', () =>
@@ -157,7 +156,7 @@ function callFamilies(rpcs: RpcTable): Family[] {
       sum('receivedBytes'),
     ),
     counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of messages to clients.', sum('sentBytes')),
-    labelled('counter', 'grpc_server_started_total', 'RPCs begun.', each('started')),
+    labelled('counter', 'grpc_server_started_total', 'RPCs started.', each('started')),
     labelled('counter', 'grpc_server_msg_received_total', 'Messages received.', each('received')),
     labelled('counter', 'grpc_server_msg_sent_total', 'Messages sent.', each('sent')),
     labelled('counter', 'grpc_server_handled_total', 'RPCs completed, by status.', function* () {

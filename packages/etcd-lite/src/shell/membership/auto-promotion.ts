@@ -40,17 +40,17 @@ export class AutoPromotion {
 
   #schedule(): void {
     const { clock, intervalMs } = this.#options;
-    this.#timer = clock.setTimer(intervalMs, () => void this.#look());
+    this.#timer = clock.setTimer(intervalMs, () => void this.#promoteIfReady());
   }
 
-  async #look(): Promise<void> {
+  async #promoteIfReady(): Promise<void> {
     const { clusterView, isForAll, changes, log, raft } = this.#options;
     const timer = this.#timer;
     const wanted = clusterView.members
       .all()
       .filter((each) => each.isLearner && (isForAll || each.autoPromote));
     if (wanted.length > 0) {
-      const ready = wanted.find((learner) => this.#keepsUp(learner));
+      const ready = wanted.find((learner) => this.#hasCaughtUp(learner));
       this.#commit = raft.status().commit;
       if (ready !== undefined) {
         log.info('promoting a learner that has caught up', { member: ready.raftId, name: ready.name });
@@ -62,7 +62,7 @@ export class AutoPromotion {
     if (this.#timer === timer) this.#schedule();
   }
 
-  #keepsUp({ raftId, name }: MemberRecord): boolean {
+  #hasCaughtUp({ raftId, name }: MemberRecord): boolean {
     const progress = this.#options.raft.status().progress[raftId];
     return name !== '' && progress?.state === 'replicate' && progress.match >= this.#commit;
   }

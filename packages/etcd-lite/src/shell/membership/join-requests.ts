@@ -74,12 +74,12 @@ export class JoinRequests {
     return (
       hasNeverStarted &&
       hasNoProgress &&
-      (this.#options.raft.termAt(commit) === term || this.#isSecond(raftId))
+      (this.#options.raft.termAt(commit) === term || this.#isSecondVoter(raftId))
     );
   }
 
   /** True for the second voter of a cluster, because nothing can have been committed without it since it was added. */
-  #isSecond(raftId: string): boolean {
+  #isSecondVoter(raftId: string): boolean {
     const { voters } = this.#options.raft.status().conf;
     return voters.length === 2 && voters.includes(raftId);
   }

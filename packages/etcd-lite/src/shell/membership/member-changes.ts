@@ -112,7 +112,7 @@ export class MemberChanges {
     const request = { change: JSON.stringify(change) };
     try {
       const answer = await peers().ask<Changed>(leader, 'ChangeMembers', request, restMs);
-      await this.#reach(answer);
+      await this.#waitUntilApplied(answer);
       return answer.members;
     } catch (error) {
       const isGone = error instanceof RpcError && error.code === StatusCode.UNAVAILABLE;
@@ -127,7 +127,7 @@ export class MemberChanges {
    * Waits until this member has applied the change, so that the next request here sees it. A member that was removed
    * gets no more entries and does not wait.
    */
-  async #reach({ members, index }: Changed): Promise<void> {
+  async #waitUntilApplied({ members, index }: Changed): Promise<void> {
     const { clock, raft, clusterView, heartbeatMs } = this.#options;
     const untilMs = clock.monotonic() + SEEN_TIMEOUT_MS;
     if (!members.some(({ raftId }) => raftId === clusterView.raftId)) return;

@@ -6,7 +6,7 @@ import type { MemberChange, ReplicatedMembers } from '../../core/members/replica
 import { REMOVED_TEXT } from '../../transport/caller.ts';
 import type { PeerTransport } from '../../transport/peers.ts';
 import type { Incarnations, PeerServiceOptions } from '../../transport/peer-types.ts';
-import type { ClusterDescription, InternalRequest } from '../../wire.ts';
+import type { ClusterDescription, RequestBody } from '../../wire.ts';
 import { Handover } from '../replication/handover.ts';
 import type { Leadership } from '../replication/leadership.ts';
 import { AutoPromotion } from './auto-promotion.ts';
@@ -15,6 +15,7 @@ import type { Founding } from './founding.ts';
 import type { InitialCluster } from './initial-cluster.ts';
 import { JoinRequests } from './join-requests.ts';
 import { MemberChanges } from './member-changes.ts';
+import { requestTimeoutMs } from '../limits.ts';
 
 export interface MembershipManagerOptions {
   readonly cluster: InitialCluster;
@@ -45,14 +46,12 @@ export interface MembershipHost {
   readonly members: () => ReplicatedMembers;
   readonly peers: () => PeerTransport;
   readonly wake: () => void;
-  readonly propose: (body: Omit<Init<InternalRequest>, 'proposer' | 'id' | 'term'>) => Promise<Init<object>>;
+  readonly propose: (body: RequestBody) => Promise<Init<object>>;
   readonly linearize: () => Promise<void>;
   /** Proposes the requests again that no leader has accepted yet. */
   readonly proposeAgain: () => void;
 }
 
-/** etcd's time limit, to which two election timeouts are added, as in etcd. */
-const REQUEST_TIMEOUT_MS = 5000;
 /** etcd's delay, in which the other members learn of the removal before the connections close. */
 const REMOVED_DELAY_MS = 1000;
 
@@ -89,7 +88,7 @@ export class MembershipManager {
       wake,
       clock,
       heartbeatMs,
-      timeoutMs: REQUEST_TIMEOUT_MS + 2 * electionMs,
+      timeoutMs: requestTimeoutMs(electionMs),
       isStrict: options.strictReconfig ?? true,
       handOver: () => this.handover.toTransferee(),
     });

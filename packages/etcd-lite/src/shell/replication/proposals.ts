@@ -4,7 +4,7 @@ import type { ProposalOutcome } from 'raft-consensus';
 import { EtcdError } from '../../core/errors.ts';
 import { keepBytes } from '../../core/keep-bytes.ts';
 import type { Applied } from '../../core/state-machine.ts';
-import { type InternalRequest, internalRequestCodec } from '../../wire.ts';
+import { type InternalRequest, internalRequestCodec, type RequestBody } from '../../wire.ts';
 
 export interface ProposalsOptions {
   readonly self: string;
@@ -18,11 +18,9 @@ export interface ProposalsOptions {
   readonly propose: (data: Uint8Array) => ProposalOutcome;
 }
 
-type Body = Omit<Init<InternalRequest>, 'proposer' | 'id' | 'term'>;
-
 interface Waiter {
   readonly id: number;
-  readonly body: Body;
+  readonly body: RequestBody;
   readonly deadlineMs: number;
   readonly isForThisTerm: boolean;
   /** The term in which it was proposed; undefined if it was not yet. */
@@ -62,7 +60,7 @@ export class Proposals {
    * With `isForThisTerm` the request is rejected instead of proposed again if the term changes, because it may be wrong under another
    * leader (LEASE-2).
    */
-  propose(body: Body, isForThisTerm = false): Promise<Init<object>> {
+  propose(body: RequestBody, isForThisTerm = false): Promise<Init<object>> {
     return new Promise((resolve, reject) => {
       if (this.#waiters.size >= WAITERS_MAX) throw new EtcdError('tooManyRequests');
       const deadlineMs = this.#options.clock.monotonic() + this.#options.timeoutMs;
