@@ -108,7 +108,7 @@ describe('restore', () => {
         false,
         /snapshot\.db: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64} of the \d+ bytes/,
       ],
-      ['the end', whole.subarray(0, -40), false, /missing hash .* it is cut off \(save it again\)/],
+      ['the end', whole.subarray(0, -40), false, /missing hash .* it is either truncated \(save it again\)/],
       ['pages', whole.subarray(0, 40_960), true, /page 10 at offset 40960: the file is truncated/],
       ['all', Buffer.alloc(0), true, /page 0 .* no valid meta page: the file is too short/],
     ];
