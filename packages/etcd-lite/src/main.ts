@@ -6,9 +6,9 @@ import { keepHeapSmall } from './tuning/small-heap.ts';
 export async function main(argv: readonly string[]): Promise<void> {
   // The heap settings affect the whole process, so they are applied here.
   if (isTuned) keepHeapSmall();
-  // So do the settings of V8's threads.
+  // V8's worker threads are shared by the whole process too.
   quietWorkers();
-  // A tool such as `restore` runs instead of a member.
+  // A tool such as `restore` runs in this process instead of a member.
   if (await runTool(argv)) return;
   await runComponent(etcdLite, argv);
 }

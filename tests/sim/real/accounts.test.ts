@@ -104,7 +104,7 @@ const cases: readonly [string, Telling, RegExp | undefined][] = [
     },
     /applied-twice/,
   ],
-  ['a watch misses the last write', { log: [reported(A)] }, /watch: w lacks/],
+  ['a watch misses the last write', { log: [reported(A)] }, /watch: w is missing/],
   ['a watch receives an event twice', { log: [reported(A), reported(A, B)] }, /watch: w at 12/],
   ['a member ends with different data', { contents: [[seen(B)], [seen(A)]] }, /content: m2/],
   ['a member ends with no data', { contents: [[seen(B)], []] }, /content: m2/],
