@@ -1,10 +1,10 @@
 import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
 import { COMPONENTS, runComponentHere } from '@kubelab/lab/self';
-import { asCalled } from './as-called.ts';
 import { COMMANDS, usage } from './commands/index.ts';
 import { commandFirst } from './core/leading-flags.ts';
 import { hintForOtherTools } from './core/other-tools.ts';
 import { flushOutput, outliveReaders } from './output.ts';
+import { asCalled } from './terminal.ts';
 
 /** `kubelab <command> …`: a command for people, or one of the lab's processes. Exit codes: 0 done, 1 failed, 2 usage. */
 export async function main(argv: readonly string[]): Promise<number> {

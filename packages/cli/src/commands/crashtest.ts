@@ -7,10 +7,10 @@ import { readText } from '@kubelab/component-base/text';
 import { junitXml, parseReplay, type Replay, reportJson, reportText } from '@kubelab/crashtest';
 import { readParts } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
-import { asCalled } from '../as-called.ts';
 import { DRIVERS } from '../completion/suggestions.ts';
 import { writeFinding, writeSummary } from '../crashtest/report-folder.ts';
 import { runCrashtest } from '../crashtest/run.ts';
+import { asCalled } from '../terminal.ts';
 import { partFlags, programFor } from '../up/choose-parts.ts';
 import { COMMON, defineCommand, toggle } from './command.ts';
 
@@ -92,13 +92,7 @@ export const crashtest = defineCommand({
         subject,
         fault,
         labName: needsOwnName ? `crashtest-${randomBytes(3).toString('hex')}` : flags.name,
-        upstreamFlags:
-          partsOf(upstream).length === 0
-            ? []
-            : [
-                `--upstream=${upstream.join()}`,
-                ...(folder === undefined ? [] : [`--upstream-dir=${folder}`]),
-              ],
+        upstream: partsOf(upstream).length === 0 ? undefined : { upstream, 'upstream-dir': folder },
         budgetMs: flags.budget,
         timeoutMs: flags.timeout,
         reportFolder,

@@ -1,10 +1,10 @@
 import { LabFolder, openCompose } from '@kubelab/lab';
-import { asCalled } from '../as-called.ts';
 import { DRIVERS } from '../completion/suggestions.ts';
 import { oneOf } from '../core/flag-values.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
 import { gatherFacts } from '../doctor/gather.ts';
+import { asCalled } from '../terminal.ts';
 import { driverName } from '../up/request.ts';
 import { defineCommand, toggle } from './command.ts';
 

@@ -1,26 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createWriteStream, existsSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { finished } from 'node:stream/promises';
-import type { Pod } from '@kubelab/api';
-import { errorMessage, UsageError } from '@kubelab/component-base';
-import { type OpenLab, openLab } from '@kubelab/lab';
-import { readApiText } from '@kubelab/lab/api';
-import type { MemberPlan } from '@kubelab/lab/plan';
-import { MEMBERS_SCHEDULER } from '@kubelab/supervisor/core/member-pods';
-import { gatherView } from '../status/gather.ts';
+import { openLab } from '@kubelab/lab';
+import { exportLogs } from '../operations/export-logs.ts';
 import { defineCommand } from './command.ts';
 
-/** The API resources to save, by file name. */
-const OBJECTS: Readonly<Record<string, string>> = {
-  'nodes.json': '/api/v1/nodes',
-  'pods.json': '/api/v1/pods',
-  'events.json': '/api/v1/events',
-};
-
-export const exportLogs = defineCommand({
+const command = defineCommand({
   usage: 'export-logs <folder>',
   summary:
     "Writes the logs of all members and pods, the lab's state, and its nodes, pods and events into a folder, for example for a bug report.",
@@ -28,73 +10,11 @@ export const exportLogs = defineCommand({
   words: [1, 1],
   async run({ flags, words: [folder = ''] }) {
     const lab = await openLab(flags.name);
-    requireNothingLost(folder);
-    await mkdir(folder, { recursive: true });
-    const problems: string[] = [];
-    // Logs are most needed of a lab that is half dead, so a failed part is reported and the others are still written.
-    const attempt = async (what: string, task: () => Promise<unknown>) => {
-      await task().catch((error: unknown) => problems.push(`${what}: ${errorMessage(error)}`));
-    };
-    await attempt('status', async () =>
-      writeFile(join(folder, 'status.json'), JSON.stringify((await gatherView(lab)).status, undefined, 2)),
-    );
-    for (const member of lab.plan.members)
-      await attempt(member.name, () => writeLog(lab, member, join(folder, 'members', `${member.name}.log`)));
-    for (const [file, path] of Object.entries(OBJECTS))
-      await attempt(file, async () => writeFile(join(folder, file), await readApiText(lab, path)));
-    await attempt('pods', () => writePodLogs(lab, folder, attempt));
+    const problems = await exportLogs(lab, folder);
     for (const problem of problems) process.stderr.write(`left out: ${problem}\n`);
     process.stdout.write(`logs of lab "${lab.plan.name}" exported to ${folder}\n`);
     return 0;
   },
 });
 
-/** An earlier export is written over, and is known by the log of its API server. Other files of these names are the user's. */
-function requireNothingLost(folder: string): void {
-  const isThere = (name: string) => existsSync(join(folder, name));
-  if (isThere('members/apiserver-1.log')) return;
-  const taken = ['status.json', ...Object.keys(OBJECTS), 'members', 'pods'].filter(isThere);
-  if (taken.length > 0)
-    throw new UsageError(
-      `${folder} already contains ${taken.join(', ')}, which the logs would overwrite`,
-      'choose another folder',
-    );
-}
-
-async function writeLog(lab: OpenLab, member: MemberPlan, path: string): Promise<void> {
-  await mkdir(dirname(path), { recursive: true });
-  const [command = '', ...args] = await lab.driver.logCommand(lab, member, false);
-  const file = createWriteStream(path);
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-  child.stdout.pipe(file, { end: false });
-  child.stderr.pipe(file, { end: false });
-  await once(child, 'close');
-  file.end();
-  await finished(file);
-}
-
-async function writePodLogs(
-  lab: OpenLab,
-  folder: string,
-  attempt: (what: string, task: () => Promise<unknown>) => Promise<void>,
-): Promise<void> {
-  // The logs of members are written by themselves.
-  const others = `fieldSelector=${encodeURIComponent(`spec.schedulerName!=${MEMBERS_SCHEDULER}`)}`;
-  const { items } = JSON.parse(await readApiText(lab, `/api/v1/pods?${others}`)) as { items: Pod[] };
-  for (const { metadata, spec } of items) {
-    // It waits to be scheduled.
-    if (spec.nodeName === undefined) continue;
-    const { namespace = '', name } = metadata;
-    for (const container of [...(spec.initContainers ?? []), ...spec.containers]) {
-      await attempt(`${namespace}/${name}/${container.name}`, async () => {
-        const query = `container=${encodeURIComponent(container.name)}&timestamps=true`;
-        const text = await readApiText(lab, `/api/v1/namespaces/${namespace}/pods/${name}/log?${query}`);
-        const path = join(folder, 'pods', namespace, name, `${container.name}.log`);
-        await mkdir(dirname(path), { recursive: true });
-        await writeFile(path, text);
-      });
-    }
-  }
-}
-
-export { exportLogs as 'export-logs' };
+export { command as 'export-logs' };

@@ -24,12 +24,12 @@ import {
   planJoined,
 } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
-import { tell } from '../as-called.ts';
 import { apiClient } from '../cluster/clients.ts';
 import { invalidValue } from '../core/flag-values.ts';
 import { discover } from '../join/discover.ts';
 import { writeJoinedFiles } from '../join/joined-files.ts';
 import { requireAddress, reserveLink } from '../join/reserve-link.ts';
+import { tell, terminalReporter } from '../terminal.ts';
 import { requireProxyMode } from '../up/proxy-mode.ts';
 import { COMMON, defineCommand } from './command.ts';
 
@@ -80,7 +80,10 @@ export const join = defineCommand({
     const info = await readJoinInfo(client);
     const driver = usableDriver(flags.driver, info);
     if (driver === 'netns') await requireNamespaces();
-    await requireProxyMode({ ...info, driver }, { mayInstall: false, tell: () => undefined });
+    await requireProxyMode(
+      { ...info, driver },
+      { mayInstall: false, report: { ...terminalReporter(), info: () => undefined } },
+    );
     const nodes = (await client.list(Node)).items;
     const name = nodeName(flags['node-name'], new Set(nodes.map(({ metadata }) => metadata.name)));
     const folderName = flags.name === COMMON.name.default ? name : flags.name;

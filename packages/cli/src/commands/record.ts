@@ -1,10 +1,6 @@
-import { recordingTemplate } from '@kubelab/dashboard/recording-template';
-import { packRecording } from '@kubelab/inspect/recording-file';
 import { openLab } from '@kubelab/lab';
-import { adminKubeconfig } from '../cluster/clients.ts';
-import { gatherRecording } from '../record/gather.ts';
-import { parseSize, requireOutputFile } from '../record/output-file.ts';
-import { replaceFile } from '../replace-file.ts';
+import { RECORDING_SIZE, recordLab } from '../operations/record.ts';
+import { parseSize } from '../record/output-file.ts';
 import { defineCommand } from './command.ts';
 
 export const record = defineCommand({
@@ -15,7 +11,7 @@ export const record = defineCommand({
   flags: {
     'max-size': {
       type: 'string',
-      default: '10M',
+      default: RECORDING_SIZE,
       description:
         'the maximum file size, such as 2MB; the oldest revisions and log lines are dropped to fit',
     },
@@ -25,15 +21,10 @@ export const record = defineCommand({
   async run({ flags, words: [file = ''] }) {
     const bytesMax = parseSize(flags['max-size']);
     const lab = await openLab(flags.name);
-    // A node that has joined another lab has nothing to record.
-    adminKubeconfig(lab);
-    await requireOutputFile(file);
-    const whole = await gatherRecording(lab, { hasLogs: flags.logs });
-    const { html, recording } = packRecording(await recordingTemplate(), whole, bytesMax);
-    await replaceFile(file, html);
+    const { recording, bytes } = await recordLab(lab, file, { bytesMax, hasLogs: flags.logs });
     for (const sentence of recording.missing) process.stderr.write(`${sentence}\n`);
     const { first, last } = recording.history;
-    const kilobytes = Math.ceil(Buffer.byteLength(html) / 1000);
+    const kilobytes = Math.ceil(bytes / 1000);
     process.stdout.write(
       `lab "${lab.plan.name}" is recorded in ${file} (revisions ${first} to ${last}, ${kilobytes} kB)\n`,
     );

@@ -5,11 +5,11 @@ import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { claimOf, recordMarks, writeClaim } from '@kubelab/lab/folder';
 import { findMember, hostedBy, membersOf, requireManagedMembers } from '@kubelab/lab/plan';
-import { asCalled } from '../as-called.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
 import { nodeNames } from '../completion/suggestions.ts';
 import { releaseLink } from '../join/reserve-link.ts';
+import { asCalled } from '../terminal.ts';
 import { defineCommand, toggle } from './command.ts';
 
 const DRAIN_POLL_MS = 250;

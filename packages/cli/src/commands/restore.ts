@@ -7,15 +7,16 @@ import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
 import { membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
-import { tell } from '../as-called.ts';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, VOLUMES } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
 import { volumeFolders } from '../backup/volume-folders.ts';
 import { nameFlag } from '../core/name-flag.ts';
-import { bringUp } from '../up/bring-up.ts';
+import { bringUp } from '../operations/start.ts';
+import { tell, terminalReporter } from '../terminal.ts';
 import { requireDriver } from '../up/choose-driver.ts';
 import { requireProxyMode } from '../up/proxy-mode.ts';
 import { COMMON, defineCommand } from './command.ts';
+import { printStarted } from './next-steps.ts';
 
 export const restore = defineCommand({
   usage: 'restore <file> [--name other]',
@@ -27,11 +28,12 @@ export const restore = defineCommand({
     if (!existsSync(file))
       throw new UsageError(`file not found: ${file}`, await hintForSave(flags.name, file));
     const header = await readHeader(file);
+    const report = terminalReporter();
     const folder = new LabFolder(flags.name === COMMON.name.default ? header.plan.name : flags.name);
     await using _lock = await takeCreationLock(folder, tell);
     if (existsSync(folder.path)) throw nameTaken(folder);
-    await requireDriver(header.plan.driver, { mayInstall: false, tell });
-    await requireProxyMode(header.plan, { mayInstall: false, tell });
+    await requireDriver(header.plan.driver, { mayInstall: false, report });
+    await requireProxyMode(header.plan, { mayInstall: false, report });
     const home = dirname(folder.path);
     await mkdir(home, { recursive: true });
     // The folder is in the same file system so that folders can be moved. No lab's name starts with a dot.
@@ -46,7 +48,8 @@ export const restore = defineCommand({
         tell(
           `the registry is now at localhost:${images?.published.registry}; nodes can also reach it as localhost:${port}`,
         );
-      return await bringUp(lab);
+      await printStarted(await bringUp(lab, report));
+      return 0;
     } finally {
       await rm(scratch, { recursive: true, force: true });
     }

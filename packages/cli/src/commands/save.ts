@@ -1,19 +1,11 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
-import {
-  FIRST_READY,
-  labSite,
-  requireSaveName,
-  type Save,
-  SaveFolder,
-  saveLab,
-  takeTurn,
-} from '@kubelab/lab/saves';
-import { asCalled } from '../as-called.ts';
+import { FIRST_READY, labSite, requireSaveName, type Save, SaveFolder } from '@kubelab/lab/saves';
 import { saveNames } from '../completion/suggestions.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { table } from '../core/table.ts';
-import { confirmLoss } from '../saves/confirm.ts';
+import { createSave, deleteSave } from '../operations/saves.ts';
+import { asCalled, confirmLoss, terminalReporter } from '../terminal.ts';
 import { defineCommand, toggle } from './command.ts';
 
 export const save = defineCommand({
@@ -32,7 +24,7 @@ export const save = defineCommand({
     requireSaveName(name);
     if (!flags.yes && (await site.saves.names()).includes(name))
       await confirmLoss(`This replaces the existing save "${name}".`, 'Continue?');
-    const { objects, volumes, nodes } = rowOf(await saveLab(site, name, tellWaiting));
+    const { objects, volumes, nodes } = rowOf(await createSave(lab, name, terminalReporter()));
     const counts = `${counted(objects, 'object')}, ${counted(volumes, 'volume')} and ${counted(nodes, 'node')}`;
     process.stdout.write(
       asCalled(`saved ${counts}; "kubelab reset ${name}${nameFlag(lab.plan)}" restores this state\n`),
@@ -49,15 +41,15 @@ export const saves = defineCommand({
     delete: { type: 'string', suggest: [saveNames], description: 'delete the save with this name' },
   },
   async run({ flags }) {
-    const folder = new SaveFolder((await openLab(flags.name)).folder.images);
+    const lab = await openLab(flags.name);
+    const folder = new SaveFolder(lab.folder.images);
     if (flags.delete !== undefined) {
       if (flags.delete === FIRST_READY && (await folder.names()).includes(FIRST_READY))
         await confirmLoss(
           `"${FIRST_READY}" cannot be recreated, and "kubelab reset" without a name needs it.`,
           'Delete it?',
         );
-      await using _turn = await takeTurn(folder.path, tellWaiting);
-      await folder.delete(flags.delete);
+      await deleteSave(lab, flags.delete, terminalReporter());
       process.stdout.write(`save "${flags.delete}" deleted\n`);
       return 0;
     }
@@ -105,8 +97,4 @@ export function saveNameOf([name, surplus]: readonly string[]): string | undefin
 
 export function counted(count: number, thing: string): string {
   return `${count} ${thing}${count === 1 ? '' : 's'}`;
-}
-
-export function tellWaiting(): void {
-  process.stderr.write('waiting for another save or reset of this lab\n');
 }

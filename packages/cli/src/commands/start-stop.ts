@@ -1,13 +1,12 @@
-import { inTurns, logFault, openLab, operate, requireMembers, setDown } from '@kubelab/lab';
-import { requireOwnContainers } from '@kubelab/lab/docker';
-import { listNames, type MemberPlan } from '@kubelab/lab/plan';
-import { asCalled } from '../as-called.ts';
-import { endPodsOf, setStopping } from '../cluster/end-pods.ts';
+import { openLab, requireMembers } from '@kubelab/lab';
+import { listNames } from '@kubelab/lab/plan';
 import { memberNames } from '../completion/suggestions.ts';
 import { nameFlag } from '../core/name-flag.ts';
-import { bringUp } from '../up/bring-up.ts';
-import { renewCertificates } from '../up/renew-certificates.ts';
+import { renewCertificates, startLab, startMembers } from '../operations/start.ts';
+import { stopLab, stopMembers } from '../operations/stop.ts';
+import { tell, terminalReporter, warn } from '../terminal.ts';
 import { defineCommand } from './command.ts';
+import { printStarted } from './next-steps.ts';
 
 export const start = defineCommand({
   usage: 'start [member]...',
@@ -18,21 +17,18 @@ export const start = defineCommand({
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (words.length === 0) {
-      const down = lab.plan.members.filter(({ name }) => lab.state.down.includes(name));
-      await logFault(lab.folder.images, 'start', down, () => setDown(lab, () => []));
-      return bringUp(lab);
+      await printStarted(await startLab(lab, terminalReporter()));
+      return 0;
     }
     const members = requireMembers(lab.plan, words);
-    // A lab made by an earlier version lacks certificates that this version's processes read.
-    if (await renewCertificates(lab)) {
-      const flag = nameFlag(lab.plan);
-      const hint = `Running members keep their old certificates until you run "kubelab stop${flag}" and "kubelab start${flag}".\n`;
-      process.stderr.write(asCalled(hint));
-    }
-    await operate(lab, members, 'start');
-    const nodes = members.filter(({ kind }) => kind === 'node');
-    await inTurns(nodes, (node) => setStopping(lab, node, false));
-    process.stdout.write(`${listNames(members.map(({ name }) => name))} started\n`);
+    const flag = nameFlag(lab.plan);
+    // A lab that an earlier version created may lack certificates that this version needs.
+    if (await renewCertificates(lab, terminalReporter()))
+      warn(
+        `Running members keep their old certificates until you run "kubelab stop${flag}" and "kubelab start${flag}".`,
+      );
+    await startMembers(lab, members);
+    tell(`${listNames(members.map(({ name }) => name))} started`);
     return 0;
   },
 });
@@ -47,26 +43,13 @@ export const stop = defineCommand({
   async run({ flags, words }) {
     const lab = await openLab(flags.name);
     if (words.length === 0) {
-      await logFault(lab.folder.images, 'stop', lab.plan.members, () => lab.driver.stopAll(lab));
-      await setDown(lab, () => lab.plan.members.map((member) => member.name));
-      process.stdout.write(
-        asCalled(
-          `lab "${lab.plan.name}" stopped; run "kubelab start${nameFlag(lab.plan)}" to start it again\n`,
-        ),
-      );
+      await stopLab(lab);
+      tell(`lab "${lab.plan.name}" stopped; run "kubelab start${nameFlag(lab.plan)}" to start it again`);
       return 0;
     }
     const members = requireMembers(lab.plan, words);
-    requireOwnContainers(lab.plan, members);
-    const names = members.map(({ name }) => name);
-    await setDown(lab, (down) => [...down, ...names]);
-    const stopOne = async (member: MemberPlan) => {
-      // The node's pods end first, as on a machine that is shut down.
-      if (member.kind === 'node') await endPodsOf(lab, member);
-      await lab.driver.stop(lab, member);
-    };
-    await logFault(lab.folder.images, 'stop', members, () => inTurns(members, stopOne));
-    process.stdout.write(`${listNames(names)} stopped\n`);
+    await stopMembers(lab, members);
+    tell(`${listNames(members.map(({ name }) => name))} stopped`);
     return 0;
   },
 });

@@ -11,6 +11,7 @@ import { readMount, readPort } from './node-settings.ts';
 import { readSwitches } from './switches.ts';
 
 export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+export const PROXY_MODE_HINT = 'use "kubelab up --proxy-mode" instead';
 
 /**
  * Converts a configuration of kind (`kind: Cluster`, `kind.x-k8s.io/v1alpha4`) as far as a lab supports it. Each of its nodes becomes a
@@ -55,7 +56,7 @@ export function readKindConfig(
     notices,
   };
   if (networking !== undefined) {
-    ignore(networking, ['kubeProxyMode'], 'use "kubelab up --proxy-mode" instead');
+    ignore(networking, ['kubeProxyMode'], PROXY_MODE_HINT);
     ignore(networking, ['dnsSearch'], 'nodes use the DNS settings of this machine');
     networking.end();
   }

@@ -5,13 +5,14 @@ import {
   createSandbox,
   type Finding,
   planTrials,
+  repeated,
   type Replay,
   type Report,
-  repeated,
   search,
   Session,
   summaryOf,
 } from '@kubelab/crashtest';
+import type { UpFlags } from '../up/flags.ts';
 import { Progress } from './progress.ts';
 import { clearReport, writeFinding } from './report-folder.ts';
 import { ScratchLab } from './scratch-lab.ts';
@@ -21,8 +22,8 @@ export interface Crashtest {
   /** The only fault to inject, for a replay. */
   readonly fault: Replay['fault'] | undefined;
   readonly labName: string;
-  /** The flags with which `up` creates a lab from real Kubernetes. Empty if there is to be none. */
-  readonly upstreamFlags: readonly string[];
+  /** Selects the upstream binaries on which findings are confirmed. Without it, findings are not confirmed. */
+  readonly upstream: UpFlags | undefined;
   readonly budgetMs: number | undefined;
   readonly timeoutMs: number;
   readonly reportFolder: string | undefined;
@@ -30,8 +31,8 @@ export interface Crashtest {
 }
 
 export async function runCrashtest(test: Crashtest): Promise<Report> {
-  const { subject, upstreamFlags, reportFolder, timeoutMs, signal } = test;
-  const { config, driver, settle: settleMs } = subject.options;
+  const { subject, upstream, reportFolder, timeoutMs, signal } = test;
+  const { config, driver = 'hollow', settle: settleMs } = subject.options;
   const startMs = performance.now();
   const budget =
     test.budgetMs === undefined
@@ -40,19 +41,15 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
   const tell = (line: string) => void process.stderr.write(`${line}\n`);
   await using lab = await ScratchLab.open(test.labName);
   const sandbox = await createSandbox(lab.folder, lab.env);
-  const labFlags = [
-    `--driver=${driver ?? 'hollow'}`,
-    ...(config === undefined ? [] : [`--config=${config}`]),
-  ];
-  const sizes = config === undefined ? ['--nodes=1', '--etcd=1', '--apiservers=1'] : [];
+  const sizes = config === undefined ? { nodes: 1, etcd: 1, apiservers: 1 } : {};
   const openSession = (isUpstream: boolean) => {
     tell(isUpstream ? 'Starting real Kubernetes, which is recreated for each run' : 'Starting a light lab');
-    const own = isUpstream ? [...upstreamFlags, ...sizes, '--timings=light'] : ['--light'];
-    const cluster = lab.cluster([...labFlags, ...own], !isUpstream);
+    const own = isUpstream ? { ...upstream, ...sizes, timings: 'light' } : { light: true };
+    const cluster = lab.cluster({ driver, config, ...own }, !isUpstream);
     return new Session({ subject, cluster, sandbox, settleMs, timeoutMs, signal });
   };
 
-  const replaysUpstream = test.fault !== undefined && upstreamFlags.length > 0;
+  const replaysUpstream = test.fault !== undefined && upstream !== undefined;
   async function explore(): Promise<Omit<Report, 'durationMs'>> {
     using session = openSession(replaysUpstream);
     const baseline = await session.learn(tell);
@@ -86,7 +83,7 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
 
   const result = await explore();
   const notes = [...result.notes];
-  if (upstreamFlags.length > 0 && !replaysUpstream && result.findings.length > 0)
+  if (upstream !== undefined && !replaysUpstream && result.findings.length > 0)
     await confirm(result.findings).catch((error: unknown) => {
       signal.throwIfAborted();
       notes.push(`confirmation on real Kubernetes: ${errorMessage(error)}`);

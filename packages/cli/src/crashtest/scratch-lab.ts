@@ -1,17 +1,22 @@
-/** The lab of a crash test. It has a home of its own, so the user's labs are never involved. */
+/** The temporary lab of a crash test. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { Cluster } from '@kubelab/crashtest';
-import { LabFolder, openFolder } from '@kubelab/lab';
-import { resetLab, SaveFolder } from '@kubelab/lab/saves';
+import { LabFolder, openLab } from '@kubelab/lab';
+import { downLab } from '../operations/down.ts';
+import { recordLab } from '../operations/record.ts';
+import { type Reporter, SILENT } from '../operations/reporter.ts';
+import { createSave, resetToSave } from '../operations/saves.ts';
+import { upLab } from '../operations/up.ts';
 import { THIS_COMMAND } from '../this-command.ts';
+import type { UpFlags } from '../up/flags.ts';
+import { readConfigFile } from '../up/request.ts';
 
 const SAVE = 'after-setup';
-const RESET_MS = 180_000;
 /** Removes the lab and its folder when stdin closes, which also happens if this process is killed. */
 const REMOVE = 'read _; folder=$1; shift; "$@" >/dev/null && rm -rf "$folder"';
 
@@ -19,7 +24,7 @@ export class ScratchLab implements AsyncDisposable {
   /** A temporary folder, which is removed with the lab. */
   readonly folder: string;
   readonly env: NodeJS.ProcessEnv;
-  readonly #lab: LabFolder;
+  readonly #name: string;
   readonly #remover;
   #exists = false;
 
@@ -32,41 +37,33 @@ export class ScratchLab implements AsyncDisposable {
   private constructor(name: string, folder: string) {
     this.folder = folder;
     this.env = { ...process.env, KUBELAB_HOME: join(folder, 'labs') };
-    this.#lab = new LabFolder(name, join(folder, 'labs'));
-    this.#remover = spawn(
-      '/bin/sh',
-      ['-c', REMOVE, 'sh', folder, ...THIS_COMMAND, 'down', `--name=${name}`],
-      {
-        env: { ...this.env, KUBECONFIG: join(folder, 'none') },
-        detached: true,
-        stdio: ['pipe', 'ignore', 'inherit'],
-      },
-    );
+    this.#name = name;
+    // From here on, this process and the lab's processes cannot reach the user's labs or kubeconfig.
+    Object.assign(process.env, this.env, { KUBECONFIG: join(folder, 'none') });
+    const words = ['-c', REMOVE, 'sh', folder, ...THIS_COMMAND, 'down', `--name=${name}`];
+    this.#remover = spawn('/bin/sh', words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
   }
 
-  /** The lab as `up` creates it with these flags. Without `canReset` it is recreated for each run. */
-  cluster(upFlags: readonly string[], canReset: boolean): Cluster {
-    const reset = async () => {
-      const save = await new SaveFolder(this.#lab.images).read(SAVE);
-      await resetLab(await openFolder(this.#lab), save, {
-        restartsPods: false,
-        waitMs: RESET_MS,
-        tell: () => undefined,
-      });
-    };
+  /** The lab that `up` creates with these settings. Without `canReset` it is recreated for each run. */
+  cluster(settings: UpFlags, canReset: boolean): Cluster {
+    const name = this.#name;
+    const up = async (report: Reporter) =>
+      upLab({ name, settings, config: await readConfigFile(settings.config) }, report);
+    const save = async () =>
+      void (await quietly('save', async (report) => createSave(await openLab(name), SAVE, report)));
+    const reset = async () => void (await resetToSave(name, { save: SAVE }, SILENT));
     return {
       create: async () => {
-        if (this.#exists) await this.#kubelab('down');
+        if (this.#exists) await quietly('down', (report) => downLab({ name }, report));
         this.#exists = true;
-        await this.#kubelab('up', ...upFlags);
-        return this.#lab.kubeconfig;
+        return (await quietly('up', up)).lab.folder.kubeconfig;
       },
-      saves: canReset ? { save: () => this.#kubelab('save', SAVE), reset } : undefined,
+      saves: canReset ? { save, reset } : undefined,
     };
   }
 
-  record(file: string): Promise<void> {
-    return this.#kubelab('record', file);
+  async record(file: string): Promise<void> {
+    await quietly('record', async () => recordLab(await openLab(this.#name), file));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -74,16 +71,16 @@ export class ScratchLab implements AsyncDisposable {
     if (this.#remover.exitCode === null && this.#remover.signalCode === null)
       await once(this.#remover, 'exit');
   }
+}
 
-  /** The command is detached from the terminal, so that Ctrl+C does not leave a lab half started. */
-  async #kubelab(verb: string, ...words: string[]): Promise<void> {
-    const [node = '', ...args] = THIS_COMMAND;
-    const child = spawn(node, [...args, verb, `--name=${this.#lab.name}`, ...words], {
-      env: { ...this.env, KUBECONFIG: join(this.folder, 'none') },
-      detached: true,
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-    const [errors] = await Promise.all([text(child.stderr), once(child, 'exit')]);
-    if (child.exitCode !== 0) throw new Error(`"${verb}" failed: ${errors.trim().replace(/^Error: /, '')}`);
+/** Runs an operation without showing its progress. If it fails, the error includes its warnings and its hint. */
+async function quietly<T>(what: string, operation: (report: Reporter) => Promise<T>): Promise<T> {
+  const lines: string[] = [];
+  try {
+    return await operation({ ...SILENT, warn: (line) => void lines.push(line) });
+  } catch (cause) {
+    lines.push(errorMessage(cause));
+    if (cause instanceof UsageError && cause.hint !== undefined) lines.push(`Hint: ${cause.hint}`);
+    throw new Error(`"${what}" failed: ${lines.join('\n').trim()}`, { cause });
   }
 }

@@ -1,6 +1,7 @@
 /** Finds and deletes the labs that `kubelab kind` created. KIND-1: no other lab is listed, changed or deleted. */
-import { LabFolder, labNames, type OpenLab, openForRemoval } from '@kubelab/lab';
+import { LabFolder, labNames, openForRemoval, type OpenLab } from '@kubelab/lab';
 import { membersOf } from '@kubelab/lab/plan';
+import type { Reporter } from '../operations/reporter.ts';
 import { labNameOf } from './core/names.ts';
 import { removeKindContext } from './kubeconfig.ts';
 
@@ -25,9 +26,15 @@ export async function nodeNames(cluster: string): Promise<string[]> {
 }
 
 /** Succeeds if there is no such cluster. Its context is removed in either case. */
-export async function deleteCluster(cluster: string, kubeconfig: string | undefined): Promise<void> {
+export async function deleteCluster(
+  cluster: string,
+  kubeconfig: string | undefined,
+  report: Reporter,
+): Promise<void> {
   const folder = new LabFolder(labNameOf(cluster));
-  if ((await findCluster(cluster)) !== undefined)
-    await (await import('../commands/down.ts')).down.run(['--name', folder.name]);
+  if ((await findCluster(cluster)) !== undefined) {
+    const { downLab, describeRemoval } = await import('../operations/down.ts');
+    report.info(describeRemoval(folder, await downLab({ name: folder.name }, report)));
+  }
   await removeKindContext(cluster, folder, kubeconfig);
 }

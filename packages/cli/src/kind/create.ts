@@ -1,9 +1,11 @@
 import { errorMessage, readAtMost, UsageError } from '@kubelab/component-base';
 import { decodeText, readText } from '@kubelab/component-base/text';
-import { LabFolder, openLab } from '@kubelab/lab';
+import { LabFolder } from '@kubelab/lab';
 import { takeCreationLock } from '@kubelab/lab/folder';
-import { upForKind } from '../commands/up.ts';
 import { shellQuote } from '../core/shell-quote.ts';
+import type { Reporter } from '../operations/reporter.ts';
+import { upLab } from '../operations/up.ts';
+import { EngineError, WrongDriverError } from '../up/errors.ts';
 import { configOfText, FILE_BYTES_MAX } from '../up/request.ts';
 import { READY_MS } from '../up/wait-ready.ts';
 import { yamlValue } from '../yaml-file.ts';
@@ -12,10 +14,10 @@ import { clusterConfig, DEFAULT_CONFIG, DRIVER_VARIABLE, requireKindFormat } fro
 import type { KindFlags } from './core/command-line.ts';
 import { contextOf, labNameOf } from './core/names.ts';
 import { addKindContext, kubeconfigTarget } from './kubeconfig.ts';
-import { tell } from './output.ts';
 
-/** `kind create cluster`, as a call of `kubelab up`. */
-export async function createCluster(flags: KindFlags): Promise<void> {
+/** `kind create cluster`, translated to the `up` operation. */
+export async function createCluster(flags: KindFlags, report: Reporter): Promise<void> {
+  const tell = report.info;
   const source = flags.config === '-' ? 'stdin' : flags.config || 'the default configuration';
   const text = await configText(flags.config);
   requireKindFormat(yamlValue(text, source), source);
@@ -27,27 +29,37 @@ export async function createCluster(flags: KindFlags): Promise<void> {
   const kubeconfig = kubeconfigTarget(flags.kubeconfig);
   for (const notice of config.notices) tell(`WARNING: ${notice}`);
   tell(`Creating cluster "${cluster}" as kubelab lab "${folder.name}" ...`);
-  const up = upForKind({
-    cluster,
-    config: { ...config, notices: [] },
-    insteadOfHollow: `set ${DRIVER_VARIABLE}=hollow for nodes that only simulate pods`,
-  });
-  try {
+  const options = {
+    name: folder.name,
     // kind only warns when --wait expires, so a short one must not make the creation fail.
-    await up.run([`--wait=${Math.ceil(Math.max(flags.wait ?? 0, READY_MS))}ms`]);
-  } catch (error) {
+    settings: { wait: Math.ceil(Math.max(flags.wait ?? 0, READY_MS)) },
+    config: { ...config, notices: [] },
+    kindCluster: cluster,
+    insteadOfHollow: `set ${DRIVER_VARIABLE}=hollow for nodes that only simulate pods`,
+    hasLock: true,
+  };
+  const { lab } = await upLab(options, report).catch(async (error: unknown) => {
     if (flags.retain !== true)
-      await deleteCluster(cluster, flags.kubeconfig).catch((cause: unknown) =>
+      await deleteCluster(cluster, flags.kubeconfig, report).catch((cause: unknown) =>
         tell(`WARNING: failed to delete cluster "${cluster}": ${errorMessage(cause)}`),
       );
-    throw error;
-  }
-  await addKindContext(await openLab(folder.name), kubeconfig, false);
+    throw withKindHint(error);
+  });
+  await addKindContext(lab, kubeconfig, false);
   const context = contextOf(cluster);
   const file = flags.kubeconfig ? ` --kubeconfig ${shellQuote(flags.kubeconfig)}` : '';
   tell(`Set kubectl context to "${context}"`);
   tell(`You can now use your cluster with:\n\nkubectl cluster-info --context ${context}${file}\n`);
   tell(`To see it in the dashboard, run "kubelab open --name ${folder.name}".`);
+}
+
+/** kind has no `--driver` flag, so hints name the environment variable instead. */
+function withKindHint(error: unknown): unknown {
+  if (error instanceof WrongDriverError)
+    return new UsageError(error.message, `set ${DRIVER_VARIABLE} to ${error.drivers.join(' or ')}`);
+  if (!(error instanceof EngineError)) return error;
+  const netns = process.platform === 'linux' ? 'netns (as root) or ' : '';
+  return new UsageError(error.summary, `${error.fix}, or set ${DRIVER_VARIABLE} to ${netns}hollow`);
 }
 
 async function requireNew(cluster: string, folder: LabFolder): Promise<void> {

@@ -8,6 +8,7 @@ import { type DriverLab, LabFolder } from '@kubelab/lab';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { parse } from 'yaml';
 import type { Kubeconfig } from '../kubeconfig/kubeconfig-text.ts';
+import { SILENT } from '../operations/reporter.ts';
 import { clusterNames, deleteCluster, nodeNames } from './clusters.ts';
 import { install } from './install.ts';
 import { addKindContext, kindKubeconfig, kubeconfigTarget, removeKindContext } from './kubeconfig.ts';
@@ -49,7 +50,7 @@ test('KIND-1: a lab that kind did not create is neither listed nor deleted', asy
   await writeLab('copy', 'other');
   assert.deepEqual(await clusterNames(), ['ours']);
   assert.deepEqual([await nodeNames('ours'), await nodeNames('theirs')], [['node-1'], []]);
-  await deleteCluster('theirs', undefined);
+  await deleteCluster('theirs', undefined, SILENT);
   assert.ok(await folder.isLab());
 });
 
@@ -80,7 +81,7 @@ suite("a cluster in the user's kubeconfig", () => {
   test('the entries of a real kind cluster with the same name are kept', async () => {
     const real = 'clusters:\n- name: kind-dev\n  cluster: {server: "https://127.0.0.1:2"}\n';
     await writeFile(at('a'), real);
-    await deleteCluster('dev', at('a'));
+    await deleteCluster('dev', at('a'), SILENT);
     assert.equal(await readFile(at('a'), 'utf8'), real);
   });
 });
@@ -88,8 +89,8 @@ suite("a cluster in the user's kubeconfig", () => {
 suite('--install', () => {
   test('the program can be written twice, and answers as kind', async () => {
     const stderr = mock.method(process.stderr, 'write', () => true);
-    await install(at("it's bin"));
-    const path = await install(at("it's bin"));
+    await install(at("it's bin"), SILENT);
+    const path = await install(at("it's bin"), SILENT);
     stderr.mock.restore();
     assert.match(String(stderr.mock.calls[0]?.arguments[0]), /export PATH=/);
     assert.match(
@@ -103,7 +104,7 @@ suite('--install', () => {
     await writeFile(at('real/kind'), '#!/bin/sh\n');
     await symlink(at('nowhere'), at('link/kind'));
     for (const directory of ['real', 'link'])
-      await assert.rejects(install(at(directory)), /was not written by kubelab/);
+      await assert.rejects(install(at(directory), SILENT), /was not written by kubelab/);
     assert.equal(await readFile(at('real/kind'), 'utf8'), '#!/bin/sh\n');
   });
 });

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { UsageError } from '@kubelab/component-base';
 import { findProgram } from '@kubelab/lab/processes';
 import { shellQuote } from '../core/shell-quote.ts';
-import { tell } from './output.ts';
+import type { Reporter } from '../operations/reporter.ts';
 
 const LAUNCHER = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
 /** Identifies a program from an earlier installation, which is the only file that may be replaced. */
@@ -12,7 +12,7 @@ const HEADER = '#!/bin/sh\n# Written by "kubelab kind --install". Delete this fi
 const SCRIPT_BYTES_MAX = 1 << 16;
 
 /** Writes a program named `kind` that runs `kubelab kind`, and returns its path. */
-export async function install(directory: string): Promise<string> {
+export async function install(directory: string, report: Reporter): Promise<string> {
   if (directory === '') throw new UsageError('--install needs a directory');
   const path = resolve(directory, 'kind');
   const found = await lstat(path).catch(() => undefined);
@@ -33,6 +33,8 @@ export async function install(directory: string): Promise<string> {
   const first = await findProgram('kind');
   const problem = first === undefined ? `${directory} is not in PATH` : `${first} comes first in PATH`;
   if (first === undefined || resolve(first) !== path)
-    tell(`${problem}. To use this program, run: export PATH=${shellQuote(resolve(directory))}:"$PATH"`);
+    report.info(
+      `${problem}. To use this program, run: export PATH=${shellQuote(resolve(directory))}:"$PATH"`,
+    );
   return path;
 }

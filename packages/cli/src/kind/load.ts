@@ -1,40 +1,43 @@
-/** `kind load`, as calls of `kubelab load`. As in kind, all arguments are checked before anything is loaded. */
+/** `kind load`, translated to the `load` operation. As in kind, all arguments are checked before anything is loaded. */
 import { existsSync } from 'node:fs';
-import { tryRun } from '@kubelab/lab/processes';
 import { membersOf } from '@kubelab/lab/plan';
-import { type ImageSource, loadFrom } from '../commands/load.ts';
+import { tryRun } from '@kubelab/lab/processes';
+import { type ImageSource, loadImages } from '../operations/load.ts';
+import type { Reporter } from '../operations/reporter.ts';
 import { findCluster } from './clusters.ts';
-import { tell } from './output.ts';
 
-export async function loadImages(
+export async function loadDockerImages(
   cluster: string,
   images: readonly string[],
-  nodes: readonly string[] = [],
+  nodes: readonly string[] | undefined,
+  report: Reporter,
 ): Promise<void> {
   if (images.length === 0) throw new Error('a list of image names is required');
   for (const image of images)
     if ((await tryRun(['docker', 'image', 'inspect', '--format', '{{.Id}}', '--', image])) === undefined)
       throw new Error(`image: "${image}" not present locally`);
   const sources = [...new Set(images)].map((image) => ({ image }));
-  await load(cluster, sources, nodes);
+  await load(cluster, sources, nodes ?? [], report);
 }
 
 export async function loadArchives(
   cluster: string,
   files: readonly string[],
-  nodes: readonly string[] = [],
+  nodes: readonly string[] | undefined,
+  report: Reporter,
 ): Promise<void> {
   if (files.length === 0) throw new Error('name of image archive is required');
   const missing = files.find((file) => !existsSync(file));
   if (missing !== undefined) throw new Error(`stat ${missing}: no such file or directory`);
   const sources = files.map((file) => ({ file }));
-  await load(cluster, sources, nodes);
+  await load(cluster, sources, nodes ?? [], report);
 }
 
 async function load(
   cluster: string,
   sources: readonly ImageSource[],
   wanted: readonly string[],
+  report: Reporter,
 ): Promise<void> {
   const lab = await findCluster(cluster);
   if (lab === undefined) throw new Error(`no nodes found for cluster "${cluster}"`);
@@ -43,6 +46,6 @@ async function load(
   if (unknown !== undefined) throw new Error(`unknown node: "${unknown}"`);
   const nodes = wanted.length === 0 ? undefined : all.filter(({ name }) => wanted.includes(name));
   for (const source of sources)
-    for (const name of await loadFrom(lab, source, { nodes }))
-      tell(`Image: "${name}" loaded into ${nodes === undefined ? 'all nodes' : wanted.join(', ')}`);
+    for (const name of await loadImages(lab, source, { nodes }, report))
+      report.info(`Image: "${name}" loaded into ${nodes === undefined ? 'all nodes' : wanted.join(', ')}`);
 }

@@ -2,10 +2,10 @@ import { existsSync, readdirSync } from 'node:fs';
 import { chmod, copyFile, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { createInterface } from 'node:readline/promises';
 import { attempt, errorMessage, must } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { tryRun } from '@kubelab/lab/processes';
+import { ask } from '../terminal.ts';
 import { download, kubectlUrl, RELEASE } from './download.ts';
 
 /** The places of kubectl in the members' image. */
@@ -106,8 +106,5 @@ async function fetchRelease(url: string, target: string): Promise<string> {
 /** Asks on a terminal. Standard output is left alone, because it may be piped into a program that expects kubectl's. */
 async function agrees(question: string): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
-  using lines = createInterface({ input: process.stdin, output: process.stderr });
-  // Ctrl+C and Ctrl+D reject the question.
-  const answer = await lines.question(question).catch(() => 'no');
-  return /^(y|yes|)$/i.test(answer.trim());
+  return /^(y|yes|)$/i.test(await ask(question, process.stderr).catch(() => 'no'));
 }

@@ -1,6 +1,6 @@
 /** Asks the user before a third-party lesson runs. */
-import { createInterface } from 'node:readline/promises';
 import { addTrusted, type Driver, type Lesson, needsConsent, noticeFor, oneLine } from '@kubelab/learn';
+import { ask } from '../terminal.ts';
 import { isWithinLesson } from './show.ts';
 
 /** The folders that this process has warned about. A warning is not consent, so it is not stored. */
@@ -40,11 +40,8 @@ export function hasTerminal(): boolean {
 async function agrees(notice: string): Promise<boolean> {
   const output = process.stderr.isTTY ? process.stderr : process.stdout;
   output.write(`${notice}\n\n`);
-  using lines = createInterface({ input: process.stdin, output });
   try {
-    return /^y(es)?$/i.test(
-      (await lines.question('Do you trust the author and want to continue? [y/N] ')).trim(),
-    );
+    return /^y(es)?$/i.test(await ask('Do you trust the author and want to continue? [y/N] ', output));
   } catch {
     // The user has pressed Ctrl+C or Ctrl+D.
     output.write('\n');

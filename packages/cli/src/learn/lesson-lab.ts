@@ -2,15 +2,15 @@
 import { realpath } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
-import { LabFolder, type OpenLab, openFolder, operate, requireMember, setDown } from '@kubelab/lab';
-import { claimPlan, takeCreationLock } from '@kubelab/lab/folder';
-import { findMember, LESSON_NODES, type MemberPlan, planLab } from '@kubelab/lab/plan';
+import { LabFolder, openFolder, type OpenLab, requireMember, setDown } from '@kubelab/lab';
+import { takeCreationLock } from '@kubelab/lab/folder';
+import { findMember, LESSON_NODES, type MemberPlan } from '@kubelab/lab/plan';
 import { findProgram } from '@kubelab/lab/processes';
-import { FIRST_READY, SaveFolder, takeTurn } from '@kubelab/lab/saves';
+import { FIRST_READY } from '@kubelab/lab/saves';
 import { ensureTutor, firstMachine, type Host, type Lesson, readPlace } from '@kubelab/learn';
-import { asCalled } from '../as-called.ts';
-import { setStopping } from '../cluster/end-pods.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
+import type { Reporter } from '../operations/reporter.ts';
+import { asCalled, terminalReporter, warn } from '../terminal.ts';
 import { THIS_COMMAND } from '../this-command.ts';
 import { requireConsent } from './consent.ts';
 import { isWithinLesson } from './show.ts';
@@ -24,6 +24,8 @@ export interface LabWish {
 
 const READY_MS = 180_000;
 const POLL_MS = 200;
+/** Messages go to stderr, so that stdout has the lesson's text. */
+const report: Reporter = { ...terminalReporter(), info: warn };
 const NODES = [
   { name: LESSON_NODES[0], labels: { 'node-role.kubernetes.io/control-plane': '' } },
   { name: LESSON_NODES[1] },
@@ -62,17 +64,16 @@ export async function runningLab(wish: LabWish, lessons: readonly Lesson[] = [])
   if (state !== 'down') return lab;
   if (lab.state.down.length > 0 && [...states.values()].some((each) => each.state !== 'down'))
     return startNode(lab, node);
-  tell(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.\n`);
+  warn(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.`);
   await setDown(lab, () => []);
-  await (await import('../up/bring-up.ts')).bringUp(lab, { isPart: true });
+  await (await import('../operations/start.ts')).bringUp(lab, report);
   return openFolder(lab.folder);
 }
 
 /** Starts only the node of the terminal. It does not wait for the node to be Ready, because the lesson may have stopped the API. */
 async function startNode(lab: OpenLab, node: MemberPlan): Promise<OpenLab> {
-  tell(`Starting ${node.name}, which runs the lesson's terminal and checks.\n`);
-  await operate(lab, [node], 'start');
-  await setStopping(lab, node, false);
+  warn(`Starting ${node.name}, which runs the lesson's terminal and checks.`);
+  await (await import('../operations/start.ts')).startMembers(lab, [node]);
   const machine = firstMachine(lab);
   const untilMs = performance.now() + READY_MS;
   // The node has no process to enter at first.
@@ -86,7 +87,7 @@ async function startNode(lab: OpenLab, node: MemberPlan): Promise<OpenLab> {
 
 export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
   return {
-    tell,
+    tell: (text) => void process.stderr.write(asCalled(text)),
     async approve(lesson) {
       // Restarting the current lesson from inside the lab runs nothing that has not run before.
       if (isWithinLesson() && readPlace(lab.folder)?.folder === lesson.folder) return;
@@ -95,14 +96,9 @@ export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
     startTutor: () =>
       ensureTutor(lab.folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${lab.plan.name}`]),
     async reset() {
-      const { resetLab } = await import('@kubelab/lab/saves');
-      const saves = new SaveFolder(lab.folder.images);
-      await using _turn = await takeTurn(saves.path, () =>
-        tell('waiting for another save or reset of this lab\n'),
-      );
-      // What the reset brings back is what the last lesson broke on purpose, and is not worth a word.
-      const options = { restartsPods: false, waitMs: READY_MS, tell: () => undefined };
-      await resetLab(await openFolder(lab.folder), await saves.read(FIRST_READY), options);
+      const { resetToSave } = await import('../operations/saves.ts');
+      // Repairs are not reported, because they only undo what the previous lesson broke on purpose.
+      await resetToSave(lab.plan.name, { save: FIRST_READY }, report);
     },
     async programs() {
       // The members' image has its own.
@@ -117,12 +113,12 @@ async function planLessonLab(
   { name, driver: wanted, timings, yes }: LabWish,
   lessons: readonly Lesson[],
 ): Promise<OpenLab> {
-  const [{ requestOf }, { usableDriver }, { chooseRuntime }] = await Promise.all([
+  const [{ requestOf }, { usableDriver }, { chooseRuntime }, { createLab }] = await Promise.all([
     import('../up/request.ts'),
     import('../up/choose-driver.ts'),
     import('../up/choose-runtime.ts'),
+    import('../operations/up.ts'),
   ]);
-  const choice = { mayInstall: yes, tell: (line: string) => tell(`${line}\n`) };
   const folder = new LabFolder(name);
   await folder.requireOwn();
   const asked = requestOf(
@@ -131,17 +127,10 @@ async function planLessonLab(
     { nodes: NODES, notices: [] },
     undefined,
   );
-  const driver = await usableDriver(asked.driver, choice);
+  const driver = await usableDriver(asked.driver, { mayInstall: yes, report });
   await requireConsent(lessons, driver, yes);
-  const request = { ...asked, driver, runtime: await chooseRuntime(driver, choice.tell) };
-  await using _lock = await takeCreationLock(folder, choice.tell);
+  const request = { ...asked, driver, runtime: await chooseRuntime(driver, report.info) };
+  await using _lock = await takeCreationLock(folder, report.info);
   if (await folder.isLab()) throw new Error(`another command has just created lab "${name}": try again`);
-  const plan = await claimPlan(folder, undefined, request, (allocate) => planLab(request, allocate));
-  await folder.create({ version: 1, plan, down: [] });
-  await new SaveFolder(folder.images).setFirstDue(true);
-  return openFolder(folder);
-}
-
-function tell(text: string): void {
-  process.stderr.write(asCalled(text));
+  return await createLab(folder, request);
 }

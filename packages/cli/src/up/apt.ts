@@ -3,28 +3,36 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { tryRun } from '@kubelab/lab/processes';
+import type { Output, Reporter } from '../operations/reporter.ts';
 
 /** Packages of Debian and Ubuntu that a node in namespaces needs. */
-export const PACKAGES = ['docker.io', 'nftables', 'iptables', 'iproute2', 'procps', 'conntrack'];
+const PACKAGES = ['docker.io', 'nftables', 'iptables', 'iproute2', 'procps', 'conntrack'];
 const OUTPUT_CHARS_MAX = 20_000;
 /** Where a line cannot be written anew, it grows by a dot for each such part of the work. */
 const DOT_PERCENT = 5;
-
-interface Output {
-  readonly isTTY?: boolean;
-  write(text: string): unknown;
-}
 
 /** From Debian 13 on, the engine's client is a package of its own, which the engine's package only recommends. */
 export function packagesFor(clientPackage: string | undefined): readonly string[] {
   return clientPackage === undefined ? PACKAGES : [...PACKAGES, 'docker-cli'];
 }
 
-/** Installs the packages of nodes, or these others, and shows one line of progress. What apt itself says is shown only if it fails. */
-export async function installPackages(
-  out: Output = process.stdout,
+/** Installs the packages that provide the missing tools, if apt is available. On a terminal it asks first, unless `mayInstall` is set. */
+export async function offerPackages(
+  { mayInstall, report }: { readonly mayInstall: boolean; readonly report: Reporter },
+  missing: readonly string[],
   others?: readonly string[],
 ): Promise<void> {
+  if ((await tryRun(['apt-get', '--version'])) === undefined) return;
+  if (!mayInstall && report.ask !== undefined) {
+    report.info(`To run containers, kubelab needs ${missing.join(', ')}.`);
+    if (/^n/i.test(await report.ask(`Install ${(others ?? PACKAGES).join(' ')} with apt-get? [Y/n] `)))
+      return;
+  }
+  await installPackages(report.out, others);
+}
+
+/** Installs the packages of nodes, or these others, and shows one line of progress. What apt itself says is shown only if it fails. */
+export async function installPackages(out: Output, others?: readonly string[]): Promise<void> {
   const title = `Installing ${(others ?? PACKAGES).join(' ')} `;
   let shown = 0;
   const show = (percent: number) => {

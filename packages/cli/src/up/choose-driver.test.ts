@@ -6,6 +6,7 @@ import { DockerDriver, findEngine } from '@kubelab/lab/docker';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { dockerScript, onlyPrograms } from '@kubelab/lab/testing';
 import { answers, ENGINES, rootless } from '../doctor/testing/machines.ts';
+import { SILENT } from '../operations/reporter.ts';
 import { chooseDriver, requireDriver } from './choose-driver.ts';
 import { hollowNotice } from './hollow-notice.ts';
 
@@ -13,7 +14,8 @@ const STARTING = `if [ "$1" = version ] && mkdir asked; then echo 'request retur
 
 function listener() {
   const lines: string[] = [];
-  return { mayInstall: false, tell: (line: string) => void lines.push(line), said: () => lines.join('\n') };
+  const report = { ...SILENT, info: (line: string) => void lines.push(line) };
+  return { mayInstall: false, report, said: () => lines.join('\n') };
 }
 
 for (const name of ['remapped', 'podmanScript', 'podman3', 'remote'] as const) {
@@ -63,7 +65,7 @@ test('an engine that is starting is waited for', async (t) => {
 test("a lab that exists waits for its engine too, and starts by the engine's clock", async (t) => {
   const said = answers({ SystemTime: '2026-03-01T10:00:00.257437376+01:00' });
   onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(said)}` });
-  assert.equal(await new DockerDriver().wake(listener().tell), Date.UTC(2026, 2, 1, 9, 0, 0, 257));
+  assert.equal(await new DockerDriver().wake(SILENT.info), Date.UTC(2026, 2, 1, 9, 0, 0, 257));
 });
 
 test('the wait for an engine that hangs has an end', async (t) => {

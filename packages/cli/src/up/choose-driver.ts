@@ -1,11 +1,12 @@
-import { createInterface } from 'node:readline/promises';
 import { UsageError } from '@kubelab/component-base';
 import type { Probe } from '@kubelab/lab';
 import { discoverEngine, obstacleOf, refusal, WAKING_MS } from '@kubelab/lab/docker';
 import { checkKernel, probeNetns } from '@kubelab/lab/netns';
-import type { DriverName, Obstacle } from '@kubelab/lab/plan';
-import { missingTools, tryRun } from '@kubelab/lab/processes';
-import { installPackages, PACKAGES } from './apt.ts';
+import type { DriverName } from '@kubelab/lab/plan';
+import { missingTools } from '@kubelab/lab/processes';
+import type { Reporter } from '../operations/reporter.ts';
+import { offerPackages } from './apt.ts';
+import { EngineError } from './errors.ts';
 import { hollowAlarm } from './hollow-notice.ts';
 
 /** Optional tools of nodes, and what does not work without them. */
@@ -18,7 +19,7 @@ export interface Choice {
   readonly mayInstall: boolean;
   /** If set, the choice fails with this hint instead of falling back to hollow nodes. */
   readonly insteadOfHollow?: string | undefined;
-  readonly tell: (line: string) => void;
+  readonly report: Reporter;
 }
 
 /**
@@ -26,7 +27,7 @@ export interface Choice {
  * tools if that is allowed. An engine that cannot run nodes is refused, because whoever has one expects real nodes.
  */
 export async function chooseDriver(choice: Choice): Promise<DriverName> {
-  const { tell } = choice;
+  const tell = choice.report.info;
   const engine = await discoverEngine(WAKING_MS, tell);
   const docker = obstacleOf(engine);
   if (docker === undefined) {
@@ -34,7 +35,7 @@ export async function chooseDriver(choice: Choice): Promise<DriverName> {
     tell(`Driver: docker (a ${name} engine is running)`);
     return 'docker';
   }
-  if (refusal(engine) !== undefined) throw noDocker(docker);
+  if (refusal(engine) !== undefined) throw new EngineError(docker);
   const netns = await setUpNetns(choice);
   if (netns.ok) {
     tell(`Driver: netns (${docker.why}; nodes run in Linux namespaces with their own container runtime)`);
@@ -60,21 +61,13 @@ export async function usableDriver(wanted: DriverName | undefined, choice: Choic
 /** Checks that a requested driver works on this machine before anything of the lab is saved. Otherwise throws an error with the reason. */
 export async function requireDriver(driver: DriverName, choice: Choice): Promise<void> {
   if (driver === 'docker') {
-    const obstacle = obstacleOf(await discoverEngine(WAKING_MS, choice.tell));
-    if (obstacle !== undefined) throw noDocker(obstacle);
+    const obstacle = obstacleOf(await discoverEngine(WAKING_MS, choice.report.info));
+    if (obstacle !== undefined) throw new EngineError(obstacle);
   }
   if (driver === 'netns') {
     const probe = await setUpNetns(choice);
     if (!probe.ok) throw new Error(`the netns driver does not work on this machine: ${probe.why}`);
   }
-}
-
-function noDocker({ why, mend }: Obstacle): Error {
-  const netns = '"kubelab up --driver netns" as root creates real nodes, and ';
-  const others = `${process.platform === 'linux' ? netns : ''}"kubelab up --driver hollow" creates nodes that run no containers`;
-  return new Error(
-    `the docker driver does not work on this machine: ${why}.\nTo fix that, ${mend}.\nWithout an engine, ${others}.`,
-  );
 }
 
 /** Installs missing tools, and returns whether nodes can run in namespaces. */
@@ -84,24 +77,10 @@ async function setUpNetns(choice: Choice): Promise<Probe> {
   const missing = [...(before.ok ? [] : (before.missing ?? [])), ...helpful];
   // Without root or without namespaces, installing tools does not help.
   if (!before.ok && before.missing === undefined) return before;
-  if (missing.length > 0 && (await maySetUp(choice, missing, PACKAGES))) await installPackages();
+  if (missing.length > 0) await offerPackages(choice, missing);
   const after = before.ok ? before : await probeNetns();
   if (!after.ok) return after;
-  for (const tool of await missingTools(helpful)) choice.tell(`${tool} is not installed: ${HELPFUL[tool]}`);
+  for (const tool of await missingTools(helpful))
+    choice.report.info(`${tool} is not installed: ${HELPFUL[tool]}`);
   return checkKernel();
-}
-
-/** Whether apt is there and may install the packages that have the missing tools. At a terminal the user is asked. */
-export async function maySetUp(
-  { mayInstall, tell }: Choice,
-  missing: readonly string[],
-  packages: readonly string[],
-): Promise<boolean> {
-  if ((await tryRun(['apt-get', '--version'])) === undefined) return false;
-  if (mayInstall || !process.stdin.isTTY) return true;
-  tell(`To run containers, kubelab needs ${missing.join(', ')}.`);
-  const question = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await question.question(`Install ${packages.join(' ')} with apt-get? [Y/n] `);
-  question.close();
-  return !/^n/i.test(answer.trim());
 }

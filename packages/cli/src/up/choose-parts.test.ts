@@ -44,7 +44,7 @@ async function up(argv: readonly string[], { current, file, ...given }: Given = 
   if (file !== undefined) writeFileSync(path, file);
   const config = await readConfigFile(file && path);
   const request = { ...SMALL_LAB, ...given };
-  const parts = await chooseParts(parseFlags(partFlags, { argv }), config, request, current);
+  const parts = await chooseParts(parseFlags(partFlags, { argv }), config, request, current, () => undefined);
   return current === undefined
     ? planLab({ ...request, parts }, allocate)
     : extendPlan(current, { ...request, parts }, allocate);

@@ -1,9 +1,7 @@
 import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { errorMessage, type FlagSpecs, type Flags, UsageError } from '@kubelab/component-base';
-import type { CommandFlags } from '../commands/command.ts';
-import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
+import { errorMessage, type Flags, type FlagSpecs, UsageError } from '@kubelab/component-base';
 import {
   isSetByLab,
   isUpstream,
@@ -21,6 +19,8 @@ import {
   withArgs,
 } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
+import type { CommandFlags } from '../commands/command.ts';
+import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
 import { requireUnusedStore } from './outside-store.ts';
 import { checkVersions, type ProgramVersion } from './upstream-versions.ts';
 
@@ -59,7 +59,7 @@ export const partFlags = {
   'controller-manager-arg': argFlag('controller managers', 'terminated-pod-gc-threshold=100'),
 } as const satisfies CommandFlags;
 
-export type PartFlags = Flags<typeof partFlags> & { readonly etcd?: number | undefined };
+type PartFlags = Partial<Flags<typeof partFlags>> & { readonly etcd?: number | undefined };
 type Wanted = Pick<LabRequest, 'driver' | 'light' | 'controlPlanePods' | 'ipFamily' | 'network'>;
 
 const ANSWER_MS = 60_000;
@@ -73,8 +73,9 @@ export async function chooseParts(
   config: LabConfig,
   wanted: Wanted,
   current: LabPlan | undefined,
+  warn: (line: string) => void,
 ): Promise<PartChoices> {
-  const named = flags.upstream.length > 0 ? readParts(flags.upstream, '"--upstream" flag') : config.upstream;
+  const named = flags.upstream?.length ? readParts(flags.upstream, '"--upstream" flag') : config.upstream;
   const parts = named ?? PARTS.filter((part) => isUpstream(current ?? {}, part));
   const folder = flags['upstream-dir'] ?? config.upstreamDir;
   if (flags['upstream-dir'] !== undefined && parts.length === 0)
@@ -114,7 +115,7 @@ export async function chooseParts(
     const version = await checkArgs(part, upstream[part], extraArgs[part]);
     if (version !== undefined) versions[part] = version;
   }
-  for (const warning of checkVersions(versions, extraArgs)) process.stderr.write(`warning: ${warning}\n`);
+  for (const warning of checkVersions(versions, extraArgs)) warn(`warning: ${warning}`);
   if (current === undefined && store !== undefined) await requireUnusedStore(store);
   return { upstream: unlessEmpty(upstream), store, extraArgs: unlessEmpty(extraArgs) };
 }
@@ -179,7 +180,7 @@ function storeOf(flags: PartFlags, config: LabConfig): OutsideStore | undefined 
     const path = flags[`store-${name}-file`];
     return path === undefined ? config.store?.[`${name}File`] : resolve(path);
   };
-  const urls = flags.store.length > 0 ? flags.store : (config.store?.urls ?? []);
+  const urls = flags.store?.length ? flags.store : (config.store?.urls ?? []);
   const files = { caFile: file('ca'), certFile: file('cert'), keyFile: file('key') };
   const hasFiles = Object.values(files).some((path) => path !== undefined);
   if (urls.length === 0) {
@@ -211,7 +212,7 @@ function storeOf(flags: PartFlags, config: LabConfig): OutsideStore | undefined 
 function argsOf(flags: PartFlags, config: LabConfig, had: PartArgs = {}): PartArgs {
   return Object.fromEntries(
     PARTS.flatMap((part) => {
-      const words = flags[`${part}-arg`];
+      const words = flags[`${part}-arg`] ?? [];
       const ofFile = config.extraArgs?.[part];
       const given = Object.fromEntries(words.filter((word) => word !== 'none').map(splitKubeletArg));
       const args =

@@ -1,7 +1,8 @@
 /** `up --cni none`: a lab whose pod network comes from a CNI plugin that the user installs. */
 import { UsageError } from '@kubelab/component-base';
-import { type LabCni, type LabPlan, type LabRequest, listNames } from '@kubelab/lab/plan';
+import type { LabCni, LabPlan, LabRequest } from '@kubelab/lab/plan';
 import { oneOf } from '../core/flag-values.ts';
+import { WrongDriverError } from './errors.ts';
 
 /** The plugin of a new lab, or of the existing one, which cannot change. Throws usage errors. */
 export function cniChoice(text: string | undefined, current: LabPlan | undefined): LabCni {
@@ -19,28 +20,19 @@ export function requireCniSupport({
   cni,
   driver,
   runtime,
-}: Pick<LabRequest, 'cni' | 'driver' | 'runtime'>): void {
+  kindCluster,
+}: Pick<LabRequest, 'cni' | 'driver' | 'runtime' | 'kindCluster'>): void {
   if (cni !== 'none') return;
-  const setting = '"--cni none" (disableDefaultCNI)';
+  const setting = kindCluster === undefined ? '"--cni none" (disableDefaultCNI)' : 'disableDefaultCNI';
   if (driver === 'hollow')
-    throw new UsageError(
+    throw new WrongDriverError(
       `${setting} requires real nodes, because hollow nodes cannot run a CNI plugin`,
       '"--driver docker" or "--driver netns"',
+      ['docker', 'netns'],
     );
   if (runtime !== 'containerd')
     throw new UsageError(
       `${setting} requires containerd, because the Docker runtime does not use CNI plugins`,
       '"--runtime containerd"',
     );
-}
-
-/** What to do after `up` while nodes have no plugin. */
-export function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
-  return [
-    `No CNI plugin is installed on ${listNames(waiting)}. Until one is, nodes are NotReady and pods stay Pending.`,
-    `Install a plugin such as Flannel or Calico for the pod network ${plan.clusterCidr} (docs/networking.md):`,
-    '',
-    `  ${kubectl} apply -f <the plugin's manifest>`,
-    `  ${kubectl} wait --for=condition=Ready nodes --all --timeout=5m`,
-  ];
 }

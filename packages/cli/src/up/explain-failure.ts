@@ -1,6 +1,5 @@
 import type { OpenLab } from '@kubelab/lab';
 import { readableLine } from '@kubelab/lab/plan';
-import { asCalled } from '../as-called.ts';
 import { nameFlag } from '../core/name-flag.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
@@ -21,15 +20,20 @@ async function memberLines(lab: OpenLab, failing: FailingMembers): Promise<strin
   if (member === undefined) return '';
   const lines = (await lab.driver.lastLines(lab, member)).filter((line) => line.trim() !== '');
   if (lines.length === 0) return '';
-  const title = asCalled(
-    `Last log lines of ${member.name} (run "kubelab logs ${member.name}${nameFlag(lab.plan)}" for the full log):`,
-  );
+  const title = `Last log lines of ${member.name} (run "kubelab logs ${member.name}${nameFlag(lab.plan)}" for the full log):`;
   return ['', title, ...lines.slice(-LINES_SHOWN).map((line) => `  ${readableLine(line)}`), ''].join('\n');
 }
 
 async function machineRows({ folder, plan }: OpenLab): Promise<string> {
   const rows = judge(await gatherFacts({ folder, plan, driver: plan.driver }));
-  const matter = rows.filter(({ level }) => level === 'wrong' || level === 'warning');
+  const matter = rows
+    .filter(({ level }) => level === 'wrong' || level === 'warning')
+    // The flags of `up` are of no use to a caller of `kubelab kind`.
+    .map(({ mend = '', ...row }) =>
+      mend === '' || (plan.kindCluster !== undefined && mend.includes('"kubelab up'))
+        ? row
+        : { ...row, mend },
+    );
   const text = matter.length === 0 ? 'found no problems on this machine.\n' : `finds:\n${renderRows(matter)}`;
-  return asCalled(`\n"kubelab doctor" ${text}\n`);
+  return `\n"kubelab doctor" ${text}\n`;
 }

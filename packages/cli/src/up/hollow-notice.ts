@@ -1,7 +1,6 @@
 import { discoverEngine, obstacleOf } from '@kubelab/lab/docker';
 import { checkKernel, probeNetns } from '@kubelab/lab/netns';
 import type { LabPlan } from '@kubelab/lab/plan';
-import { asCalled } from '../as-called.ts';
 import { nameFlag } from '../core/name-flag.ts';
 
 const RULE = '!'.repeat(100);
@@ -29,5 +28,5 @@ export async function hollowNotice(plan: LabPlan): Promise<string> {
         `Then ${renew}`,
         'Run "kubelab doctor" for details.',
       ];
-  return asCalled(`\n${hollowAlarm(lines)}\n`);
+  return `\n${hollowAlarm(lines)}\n`;
 }

@@ -2,6 +2,7 @@ import type { OpenLab } from '@kubelab/lab';
 import { patchObject } from '@kubelab/lab/api';
 import { recordMarks } from '@kubelab/lab/folder';
 import { marksPatch, membersOf } from '@kubelab/lab/plan';
+import { setStopping } from '../cluster/end-pods.ts';
 import { listNodes, NODES_PATH, STOPPING } from '../cluster/nodes.ts';
 
 /** Sets the labels and taints from the lab's configuration on new nodes. */
@@ -11,7 +12,7 @@ export async function labelNodes(lab: OpenLab): Promise<void> {
     const { name, node: settings = {} } = member;
     const node = nodes.get(name);
     if (node?.spec.taints?.some(({ key }) => key === STOPPING.key) === true)
-      await (await import('../cluster/end-pods.ts')).setStopping(lab, member, false);
+      await setStopping(lab, member, false);
     const patch = node === undefined ? undefined : marksPatch(node, settings);
     if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
   }

@@ -9,6 +9,7 @@ import { probeNetns } from '@kubelab/lab/netns';
 import { composePlan, memberCommand } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 import { onlyPrograms } from '@kubelab/lab/testing';
+import { SILENT } from '../operations/reporter.ts';
 import { kernelHasIpvs, proxyChoice, requireProxyMode } from './proxy-mode.ts';
 
 const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" instead/;
@@ -41,7 +42,7 @@ test('unknown modes and schedulers are refused, and so is a scheduler without IP
 
 test('only real nodes in the mode ipvs need a kernel with it', async () => {
   const said: string[] = [];
-  const choice = { mayInstall: false, tell: (line: string) => void said.push(line) };
+  const choice = { mayInstall: false, report: { ...SILENT, info: (line: string) => void said.push(line) } };
   const without = () => Promise.resolve(false);
   await assert.rejects(requireProxyMode({ driver: 'netns', proxyMode: 'ipvs' }, choice, without), NO_IPVS);
   await requireProxyMode({ driver: 'netns', proxyMode: 'iptables' }, choice, without);
@@ -53,7 +54,7 @@ test('nodes in namespaces get ipvsadm from apt, or are refused without it', {
   skip: hasTool && 'it is installed',
 }, async (t) => {
   const folder = onlyPrograms(t, { 'apt-get': 'echo "$*" >>calls' });
-  const choice = { mayInstall: true, tell: () => undefined };
+  const choice = { mayInstall: true, report: SILENT };
   const asked = requireProxyMode({ driver: 'netns', proxyMode: 'ipvs' }, choice, () => Promise.resolve(true));
   await assert.rejects(asked, /needs ipvsadm.*--proxy-mode nftables/);
   assert.match(await readFile(join(folder, 'calls'), 'utf8'), / install .*--no-remove ipvsadm\n/);

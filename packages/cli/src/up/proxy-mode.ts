@@ -7,8 +7,8 @@ import type { LabPlan } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 import { oneOf } from '../core/flag-values.ts';
 import { missingModules } from '../doctor/kernel.ts';
-import { installPackages } from './apt.ts';
-import { type Choice, maySetUp } from './choose-driver.ts';
+import { offerPackages } from './apt.ts';
+import type { Choice } from './choose-driver.ts';
 
 export const proxyFlags = {
   'proxy-mode': {
@@ -45,7 +45,8 @@ export async function requireProxyMode(
   hasIpvs = kernelHasIpvs,
 ): Promise<void> {
   if (proxyMode === undefined) return;
-  if (driver === 'hollow') return choice.tell('Hollow nodes have no kube-proxy, so its mode has no effect.');
+  if (driver === 'hollow')
+    return choice.report.info('Hollow nodes have no kube-proxy, so its mode has no effect.');
   if (proxyMode !== 'ipvs') return;
   const engine = driver === 'docker' ? await findEngine() : undefined;
   // The kernel of an engine's virtual machine cannot be asked from here. There kube-proxy itself tells what is missing.
@@ -55,8 +56,7 @@ export async function requireProxyMode(
     throw new Error(`ipvs mode needs root, but the engine is rootless; ${wayOut}`);
   if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${wayOut}`);
   const lacksTool = async () => driver === 'netns' && (await missingTools(['ipvsadm'])).length > 0;
-  if ((await lacksTool()) && (await maySetUp(choice, ['ipvsadm'], ['ipvsadm'])))
-    await installPackages(process.stdout, ['ipvsadm']);
+  if (await lacksTool()) await offerPackages(choice, ['ipvsadm'], ['ipvsadm']);
   if (await lacksTool()) throw new Error(`ipvs mode needs ipvsadm, which is not installed; ${wayOut}`);
 }
 

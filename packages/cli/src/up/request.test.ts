@@ -6,7 +6,8 @@ import { after, test } from 'node:test';
 import { planLab } from '@kubelab/lab/plan';
 import { testAllocator } from '@kubelab/lab/testing';
 import { requireCniSupport } from './cni.ts';
-import { readConfigFile, requestOf, type UpFlags } from './request.ts';
+import type { UpFlags } from './flags.ts';
+import { readConfigFile, requestOf } from './request.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
 after(() => rm(folder, { recursive: true }));

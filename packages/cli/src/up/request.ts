@@ -24,29 +24,9 @@ import { readKubeletArgs } from '../core/kubelet-args.ts';
 import { readLabConfig } from '../core/lab-config.ts';
 import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.ts';
 import { cniChoice } from './cni.ts';
+import { WrongDriverError } from './errors.ts';
+import type { UpFlags } from './flags.ts';
 import { apiListener } from './listen.ts';
-
-/** The flags of `up`. */
-export interface UpFlags {
-  readonly light?: boolean | undefined;
-  readonly nodes?: number | undefined;
-  readonly etcd?: number | undefined;
-  readonly apiservers?: number | undefined;
-  readonly driver?: string | undefined;
-  readonly timings?: string | undefined;
-  readonly runtime?: string | undefined;
-  readonly cni?: string | undefined;
-  readonly 'ip-family'?: string | undefined;
-  readonly 'node-cpu'?: string | undefined;
-  readonly 'node-memory'?: string | undefined;
-  readonly 'insecure-port'?: number | undefined;
-  readonly 'control-plane'?: string | undefined;
-  readonly 'kept-logs'?: string | undefined;
-  readonly 'kubelet-arg'?: readonly string[] | undefined;
-  readonly listen?: string | undefined;
-  readonly 'feature-gates'?: readonly string[] | undefined;
-  readonly 'runtime-config'?: readonly string[] | undefined;
-}
 
 export const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
@@ -159,6 +139,7 @@ export function requestOf(
     nodeCpu: quantity('node-cpu', flags['node-cpu'], NODE_CPU_MIN) ?? current?.nodeCpu ?? '4',
     nodeMemory:
       quantity('node-memory', flags['node-memory'], NODE_MEMORY_MIN) ?? current?.nodeMemory ?? '4Gi',
+    historyMs: history(flags.history),
     keptLogs: quantity('kept-logs', flags['kept-logs'], '0'),
     insecurePort: count('insecure-port', flags['insecure-port'] ?? config.insecurePort, PORT_MAX),
     apiPort: config.apiPort,
@@ -223,9 +204,10 @@ function controlPlanePods(name: string, text: string | undefined, current: LabPl
 /** Throws a usage error if only hollow nodes can be so many. A lab does not become hollow because of its size alone. */
 export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): void {
   if (driver === 'hollow' || nodes <= NODES_MAX) return;
-  throw new UsageError(
+  throw new WrongDriverError(
     `a lab whose nodes run containers can have at most ${NODES_MAX} nodes`,
     `use "--driver hollow" for up to ${HOLLOW_NODES_MAX} nodes`,
+    ['hollow'],
   );
 }
 
@@ -241,4 +223,32 @@ function count(flag: string, value: number | undefined, most: number): number | 
 function quantity(flag: string, text: string | undefined, least: string): string | undefined {
   if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
   throw invalidValue(flag, text, `use a quantity such as 2, 500m or 4Gi, at least ${least}`);
+}
+
+/** Throws a usage error if the control plane should run as pods, but this driver's nodes cannot run it. */
+export function requireHosts(
+  driver: DriverName,
+  { controlPlanePods, apiservers }: Pick<LabRequest, 'controlPlanePods' | 'apiservers'>,
+  current: LabPlan | undefined,
+): void {
+  if (controlPlanePods !== true) return;
+  if (driver === 'hollow')
+    throw new UsageError(
+      'hollow nodes run no containers, so they cannot run the control plane',
+      'use "--driver docker" or "--driver netns"; without "--control-plane", components are still shown as pods',
+    );
+  // A container's names and mounts are those that it was made with.
+  if (driver === 'docker' && current !== undefined && apiservers > membersOf(current, 'apiserver').length)
+    throw new UsageError(
+      `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,
+      'set --apiservers when you create the lab',
+    );
+}
+
+const HISTORY_MIN_MS = 60_000;
+const HISTORY_MAX_MS = 24 * 3_600_000;
+
+function history(ms: number | undefined): number | undefined {
+  if (ms === undefined || (ms >= HISTORY_MIN_MS && ms <= HISTORY_MAX_MS)) return ms;
+  throw new UsageError('invalid argument for "--history" flag', 'use a duration from 1m to 24h');
 }

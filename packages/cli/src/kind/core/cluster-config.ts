@@ -2,7 +2,7 @@
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import type { DriverName, LabConfig } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
-import { CONTROL_PLANE } from '../../core/kind-config.ts';
+import { CONTROL_PLANE, PROXY_MODE_HINT } from '../../core/kind-config.ts';
 import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './names.ts';
 
 export const DRIVER_VARIABLE = 'KUBELAB_KIND_DRIVER';
@@ -43,7 +43,9 @@ export function clusterConfig(
   const roles = nodes.map(({ labels = {} }) => (CONTROL_PLANE in labels ? 'control-plane' : 'worker'));
   if (!roles.includes('control-plane')) throw new Error('must have at least one control-plane node');
   const names = nodeNamesOf(cluster, roles);
-  const notices = [...new Set(file.notices)];
+  const notices = [...new Set(file.notices)].map((notice) =>
+    notice.replace(PROXY_MODE_HINT, 'kube-proxy runs in its default mode'),
+  );
   if (names[0] !== `${cluster}-${roles[0]}`)
     notices.push(
       `the cluster name is too long or not valid for host names, so the first node is named "${names[0]}"`,

@@ -1,0 +1,83 @@
+/** What `up`, `start` and `restore` print once the lab is ready. */
+import { type LabPlan, listNames, membersOf } from '@kubelab/lab/plan';
+import { KUBELAB } from '@kubelab/lab/self';
+import { pageAddress } from '../cluster/page-address.ts';
+import { commandLines } from '../core/command-lines.ts';
+import { nameFlag } from '../core/name-flag.ts';
+import { shellQuote } from '../core/shell-quote.ts';
+import type { StartedLab } from '../operations/start.ts';
+import { asCalled, tell } from '../terminal.ts';
+import { hollowNotice } from '../up/hollow-notice.ts';
+
+export async function printStarted(started: StartedLab): Promise<void> {
+  const { plan } = started.lab;
+  if (plan.joined !== undefined)
+    return tell(`${plan.members.map(({ name }) => name).join(', ')} of lab "${plan.joined.lab}" started`);
+  process.stdout.write(nextSteps(started, await pageAddress(started.lab)));
+  process.stdout.write(asCalled(await hollowNotice(plan)));
+}
+
+function nextSteps(
+  { lab: { plan, folder }, tookMs, withoutPlugin }: StartedLab,
+  page: string | undefined,
+): string {
+  const name = nameFlag(plan);
+  const nodes = membersOf(plan, 'node');
+  const size = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`;
+  return [
+    '',
+    `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${size}.`,
+    ...Object.entries(plan.upstream ?? {}).map(([part, program]) => `It uses ${program} as its ${part}.`),
+    '',
+    ...(page === undefined
+      ? []
+      : [`  ${page}`, '  is the dashboard. Open it, kill a node, and watch its pods being recreated.', '']),
+    ...commandLines([
+      [`${KUBELAB} demo${name}`, 'deploy a small application to experiment with'],
+      [`${KUBELAB} kubectl${name} get pods -A`, 'works even if kubectl is not installed'],
+      ...(nodes.length > 1
+        ? [
+            [
+              `${KUBELAB} kill ${nodes.at(-1)?.name}${name} --watch`,
+              'watch its pods being recreated on other nodes',
+            ] as const,
+          ]
+        : []),
+      [`${KUBELAB} status${name}`, 'show the leaders, nodes and pods'],
+      ...ownApplicationRows(plan),
+    ]),
+    '',
+    `  export KUBECONFIG=${shellQuote(folder.kubeconfig)}      # or: eval "$(${KUBELAB} env${name})"`,
+    `  ${KUBELAB} stop${name} | start${name} | down${name}`,
+    '',
+    ...(withoutPlugin.length === 0
+      ? []
+      : [...cniNextSteps(plan, withoutPlugin, `${KUBELAB} kubectl${name}`), '']),
+  ].join('\n');
+}
+
+/** How a user's own images get into the lab, and how what they serve is reached. */
+function ownApplicationRows(plan: LabPlan): [string, string][] {
+  if (plan.driver === 'hollow') return [];
+  const registry = membersOf(plan, 'images')[0]?.published.registry;
+  const web = membersOf(plan, 'lb')[0]?.published.web;
+  const rows: [string, string][] = [
+    [`${KUBELAB} load <image>${nameFlag(plan)}`, 'load an image from Docker or an archive'],
+  ];
+  if (registry !== undefined)
+    rows.push([`docker push localhost:${registry}/web:1`, "push to the lab's registry"]);
+  if (web !== undefined)
+    rows.push([`http://<name>.kubelab.localhost:${web}/`, 'reach an Ingress with that host name']);
+  return rows;
+}
+
+/** What to do after `up` while nodes have no plugin. */
+function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
+  return [
+    `No CNI plugin is installed on ${listNames(waiting)}. Until one is, nodes are NotReady and pods stay Pending.`,
+    `Install a plugin such as Flannel or Calico for the pod network ${plan.clusterCidr} (docs/networking.md):`,
+    '',
+    `  ${kubectl} apply -f <the plugin's manifest>`,
+    `  ${kubectl} wait --for=condition=Ready nodes --all --timeout=5m`,
+  ];
+}

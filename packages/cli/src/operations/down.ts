@@ -1,0 +1,92 @@
+import { existsSync } from 'node:fs';
+import { errorMessage } from '@kubelab/component-base';
+import { LabFolder, openCompose, openForRemoval, type OpenLab } from '@kubelab/lab';
+import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
+import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
+import { requireManagedMembers } from '@kubelab/lab/plan';
+import { stopProxy } from '@kubelab/lab/processes';
+import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
+import type { Reporter } from './reporter.ts';
+
+export interface DownOptions {
+  readonly name: string;
+  /** Also removes kubelab's images from the host's container engine. */
+  readonly images?: boolean;
+}
+
+export type Removal =
+  | {
+      readonly found: 'lab';
+      /** The claims whose data was deleted. */
+      readonly claims: readonly string[];
+      /** Files in the lab's folder that are not kubelab's. If there are any, the folder is kept. */
+      readonly otherFiles: readonly string[];
+    }
+  | { readonly found: 'leftovers' | 'nothing' };
+
+/** Stops a lab and deletes it with all its data. Succeeds if there is no such lab. */
+export function downLab({ name, images = false }: DownOptions, report: Reporter): Promise<Removal> {
+  const folder = new LabFolder(name);
+  const onWait = (pid: number) =>
+    report.warn(`Waiting for process ${pid}, which is already removing lab "${name}"`);
+  return withRemovalLock(folder.path, onWait, async () => {
+    const lab = await openForRemoval(name);
+    return lab === undefined ? removeLeftovers(folder, images) : remove(lab, images, report);
+  });
+}
+
+async function remove(lab: OpenLab, images: boolean, { warn }: Reporter): Promise<Removal> {
+  const { claimsWithData } = await import('../cluster/local-claims.ts');
+  const claims = await claimsWithData(lab);
+  await stopProxy(lab);
+  await lab.driver.destroy(lab, { images });
+  const otherFiles = await lab.folder.remove();
+  await withdrawClaim(lab.folder.path);
+  await removeContexts(lab).catch((error: unknown) =>
+    warn(`Could not remove the lab's context from your kubeconfig: ${errorMessage(error)}`),
+  );
+  return { found: 'lab', claims, otherFiles };
+}
+
+async function removeContexts({ folder, plan }: OpenLab): Promise<void> {
+  await removeFromKubeconfig(plan);
+  if (plan.kindCluster !== undefined)
+    await (await import('../kind/kubeconfig.ts')).removeKindContext(plan.kindCluster, folder);
+}
+
+/** Removes the containers, networks and volumes of a lab whose folder no longer exists. */
+async function removeLeftovers(folder: LabFolder, images: boolean): Promise<Removal> {
+  if ((await probeDocker()).ok) {
+    const count = await removeObjects(folder);
+    if (images) await removeImages();
+    if (count > 0) return { found: 'leftovers' };
+  }
+  const compose = images ? undefined : await openCompose(folder.name).catch(() => undefined);
+  if (compose !== undefined)
+    requireManagedMembers(
+      compose.plan,
+      'remove it',
+      (words) => `run "${words} down" to stop it, and add -v to delete its data`,
+    );
+  return { found: 'nothing' };
+}
+
+export function describeRemoval({ name, path }: LabFolder, removal: Removal): string {
+  if (removal.found !== 'lab') {
+    const left = existsSync(path) ? `; ${path} is not a lab's folder, so it was kept` : '';
+    return `${removal.found === 'leftovers' ? `leftovers of lab "${name}" removed` : `no lab "${name}"`}${left}`;
+  }
+  const { claims, otherFiles } = removal;
+  const lines = [`lab "${name}" removed`];
+  if (claims.length > 0) lines.push(`including the data of ${nameSome(claims)}`);
+  if (otherFiles.length > 0)
+    lines.push(`${path} was kept, because it also contains ${otherFiles.slice(0, 5).join(', ')}`);
+  return lines.join('\n');
+}
+
+const NAMES_MAX = 10;
+
+function nameSome(claims: readonly string[]): string {
+  const more = claims.length - NAMES_MAX;
+  return claims.slice(0, NAMES_MAX).join(', ') + (more > 0 ? ` and ${more} other claims` : '');
+}

@@ -1,0 +1,24 @@
+import { recordingTemplate } from '@kubelab/dashboard/recording-template';
+import { packRecording } from '@kubelab/inspect/recording-file';
+import type { OpenLab } from '@kubelab/lab';
+import { adminKubeconfig } from '../cluster/clients.ts';
+import { gatherRecording } from '../record/gather.ts';
+import { parseSize, requireOutputFile } from '../record/output-file.ts';
+import { replaceFile } from '../replace-file.ts';
+
+export const RECORDING_SIZE = '10M';
+
+/** Writes the history of a lab to one HTML file. */
+export async function recordLab(
+  lab: OpenLab,
+  file: string,
+  { bytesMax = parseSize(RECORDING_SIZE), hasLogs = true } = {},
+) {
+  // A node that has joined another lab has nothing to record.
+  adminKubeconfig(lab);
+  await requireOutputFile(file);
+  const whole = await gatherRecording(lab, { hasLogs });
+  const { html, recording } = packRecording(await recordingTemplate(), whole, bytesMax);
+  await replaceFile(file, html);
+  return { recording, bytes: Buffer.byteLength(html) };
+}

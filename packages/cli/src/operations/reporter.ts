@@ -1,0 +1,36 @@
+/** How an operation on a lab reports progress. Operations never print: their caller decides what is shown, and where. */
+import type { LabPlan } from '@kubelab/lab/plan';
+
+export interface Reporter {
+  readonly info: (line: string) => void;
+  readonly warn: (line: string) => void;
+  /** For a progress line that is written piece by piece. */
+  readonly out: Output;
+  /** Resolves with the user's answer. Absent if there is no user to ask. */
+  readonly ask?: ((question: string) => Promise<string>) | undefined;
+  /** Runs the steps that start a lab in order, and shows their progress. */
+  readonly runSteps: (steps: readonly Step[], plan: LabPlan) => Promise<void>;
+}
+
+export interface Output {
+  readonly isTTY?: boolean;
+  write(text: string): unknown;
+}
+
+export interface Step {
+  readonly title: string;
+  readonly isSkipped?: boolean;
+  /** `progress` says what the step is waiting for. `skip` says why it gave up without failing. */
+  run(progress: (line: string) => void, skip: (reason: string) => void): Promise<unknown>;
+}
+
+const ignore = () => undefined;
+
+export const SILENT: Reporter = {
+  info: ignore,
+  warn: ignore,
+  out: { write: ignore },
+  async runSteps(steps) {
+    for (const step of steps) if (step.isSkipped !== true) await step.run(ignore, ignore);
+  },
+};

@@ -1,0 +1,50 @@
+import { type OpenLab, openLab } from '@kubelab/lab';
+import {
+  labSite,
+  resetLab,
+  type Save,
+  SaveFolder,
+  saveLab,
+  takeTurn,
+  type UndoOptions,
+} from '@kubelab/lab/saves';
+import type { Reporter } from './reporter.ts';
+
+export const RESET_MS = 180_000;
+const WAITING = 'waiting for another save or reset of this lab';
+
+export interface ResetOptions {
+  readonly save: string;
+  /** Also recreates the pods that have not changed. */
+  readonly restartsPods?: boolean;
+  readonly waitMs?: number;
+  /** If set, the current state is saved first so that the reset can be undone. */
+  readonly undo?: UndoOptions | undefined;
+  /** Called when the reset begins to change the lab. */
+  readonly onStart?: () => void;
+  /** Gets a line about each repair that the reset needs, such as restarting members. */
+  readonly onRepair?: (line: string) => void;
+}
+
+/** Replaces an existing save of the same name. */
+export function createSave(lab: OpenLab, name: string, { warn }: Reporter): Promise<Save> {
+  return saveLab(labSite(lab), name, () => warn(WAITING));
+}
+
+export async function deleteSave({ folder }: OpenLab, name: string, { warn }: Reporter): Promise<void> {
+  const saves = new SaveFolder(folder.images);
+  await using _turn = await takeTurn(saves.path, () => warn(WAITING));
+  await saves.delete(name);
+}
+
+/** Restores a save, after any other save or reset of the lab has finished. */
+export async function resetToSave(name: string, options: ResetOptions, { warn }: Reporter) {
+  const { restartsPods = false, waitMs = RESET_MS, undo, onRepair = () => undefined } = options;
+  const { saves } = labSite(await openLab(name));
+  await using _turn = await takeTurn(saves.path, () => warn(WAITING));
+  // A reset that ran in the meantime may have changed the plan.
+  const lab = await openLab(name);
+  const save = await saves.read(options.save);
+  options.onStart?.();
+  return await resetLab(lab, save, { restartsPods, waitMs, undo, tell: onRepair });
+}

@@ -1,0 +1,220 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { errorMessage } from '@kubelab/component-base';
+import { inTurns, logFault, type MemberStatus, type OpenLab, operate, setDown } from '@kubelab/lab';
+import { canListen, claimOf, ensurePki, flushLab, writeClaim, writeNodeFiles } from '@kubelab/lab/folder';
+import {
+  firstToStart,
+  isUpstream,
+  MEMBER_KINDS,
+  type MemberPlan,
+  membersOf,
+  withoutStandby,
+} from '@kubelab/lab/plan';
+import { startProxy } from '@kubelab/lab/processes';
+import { labSite, saveFirstReady, SaveFolder } from '@kubelab/lab/saves';
+import { setStopping } from '../cluster/end-pods.ts';
+import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
+import { explainFailure } from '../up/explain-failure.ts';
+import { FailingMembers } from '../up/failing.ts';
+import {
+  controllersReady,
+  dnsReady,
+  nodesLabelled,
+  nodesReady,
+  READY_MS,
+  rolesReady,
+  storeReady,
+  type Waiter,
+} from '../up/wait-ready.ts';
+import type { Reporter, Step } from './reporter.ts';
+
+export interface StartOptions {
+  /** How long each part of the lab may take to be ready. */
+  readonly waitMs?: number | undefined;
+}
+
+export interface StartedLab {
+  readonly lab: OpenLab;
+  readonly tookMs: number;
+  /** The nodes that are NotReady only because the user has not installed a CNI plugin yet. */
+  readonly withoutPlugin: readonly string[];
+}
+
+/** Starts the whole lab, including the members that the user has stopped. */
+export async function startLab(lab: OpenLab, report: Reporter): Promise<StartedLab> {
+  const down = lab.plan.members.filter(({ name }) => lab.state.down.includes(name));
+  await logFault(lab.folder.images, 'start', down, () => setDown(lab, () => []));
+  return bringUp(lab, report);
+}
+
+/** Starts these members without waiting until they are ready. */
+export async function startMembers(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
+  await operate(lab, members, 'start');
+  const nodes = members.filter(({ kind }) => kind === 'node');
+  await inTurns(nodes, (node) => setStopping(lab, node, false));
+}
+
+/**
+ * Starts every member that the user has not stopped, and waits until the nodes are Ready and DNS responds. Standby replicas start last.
+ * Running members are left alone, unless their certificates are renewed.
+ */
+export async function bringUp(
+  lab: OpenLab,
+  report: Reporter,
+  { waitMs = READY_MS }: StartOptions = {},
+): Promise<StartedLab> {
+  const state = (await lab.folder.read()) ?? lab.state;
+  const open: OpenLab = { ...lab, state };
+  // The claims of a machine are lost when it restarts.
+  if (state.plan.compose === undefined) await writeClaim(claimOf(lab.folder.path, state.plan));
+  const startMs = performance.now();
+  const withoutPlugin = await (open.plan.joined === undefined
+    ? startCluster(open, report, waitMs)
+    : startJoined(open));
+  return { lab: open, tookMs: performance.now() - startMs, withoutPlugin };
+}
+
+/** Returns the nodes that lack a CNI plugin. */
+async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Promise<readonly string[]> {
+  const { plan, driver } = lab;
+  const sinceMs = (await driver.wake?.(report.warn)) ?? Date.now();
+  await driver.clearLeftovers(lab);
+  // Running members would keep their old certificates until these expire.
+  if (await renewCertificates(lab, report, sinceMs)) await driver.stopAll(lab);
+  const before = await driver.status(lab);
+  await requireFreePort(lab, before);
+  const failing = new FailingMembers(lab, before);
+  const { steps, withoutPlugin } = startSteps({ lab, failing, waitMs }, before, sinceMs);
+  await report.runSteps(steps, plan).catch(async (error: unknown) => {
+    const explanation = await explainFailure(lab, failing);
+    if (explanation !== '') report.warn(explanation.replace(/\n$/, ''));
+    throw error;
+  });
+  await flushLab(lab);
+  return withoutPlugin;
+}
+
+/** The startup sequence. `withoutPlugin` is filled in while the steps run. */
+function startSteps(
+  waiter: Omit<Waiter, 'tell'>,
+  before: ReadonlyMap<string, MemberStatus>,
+  sinceMs: number,
+) {
+  const { lab } = waiter;
+  const { plan, driver } = lab;
+  const wanted = MEMBER_KINDS.flatMap((kind) => membersOf(plan, kind)).filter(
+    ({ name }) => !lab.state.down.includes(name),
+  );
+  const { needed, standby } = withoutStandby(wanted);
+  const first = firstToStart(plan, needed);
+  const stateOf = (name: string) => before.get(name)?.state ?? 'down';
+  const started = new Set(
+    wanted.map(({ name }) => name).filter((name) => ['down', 'restarting'].includes(stateOf(name))),
+  );
+  const hasOwnCni = plan.cni === 'none';
+  // A node's DNS server and ingress controller only serve once the node runs containers and is Ready.
+  const hasNodeServices = plan.driver !== 'hollow' && !hasOwnCni;
+  const withoutPlugin: string[] = [];
+  const steps: (Step | false)[] = [
+    plan.compose === undefined && { title: 'Creating certificates', run: () => writeNodeFiles(lab) },
+    { title: `Preparing the network (${plan.driver})`, run: (tell) => driver.prepare(lab, tell) },
+    { title: `Starting ${first.length} members`, run: () => driver.start(lab, first) },
+    // A light lab is ready in about the time that the etcd client takes to load.
+    plan.light !== true && {
+      title: 'Waiting for etcd to elect a leader',
+      run: (tell) => storeReady({ ...waiter, tell }),
+    },
+    isUpstream(plan, 'apiserver') && {
+      title: `Creating RBAC roles and starting ${needed.length - first.length} more members`,
+      async run(tell) {
+        await rolesReady({ ...waiter, tell });
+        await driver.start(lab, needed);
+      },
+    },
+    {
+      title: `Waiting for nodes to ${hasOwnCni ? 'register' : 'be Ready'}`,
+      async run(tell) {
+        withoutPlugin.push(...(await nodesReady({ ...waiter, tell }, started, sinceMs)));
+        await nodesLabelled({ ...waiter, tell });
+      },
+    },
+    {
+      title: 'Waiting for the scheduler and controllers',
+      run: (tell) => controllersReady({ ...waiter, tell }, needed, started, sinceMs),
+    },
+    !hasOwnCni && {
+      title: 'Waiting for DNS',
+      isSkipped: !hasNodeServices,
+      run: (tell) => dnsReady({ ...waiter, tell }),
+    },
+    new SaveFolder(lab.folder.images).isFirstDue &&
+      !isUpstream(plan, 'apiserver') && {
+        title: 'Saving the initial state for "kubelab reset"',
+        run: (_, skip) =>
+          saveFirstReady(labSite(lab), hasNodeServices).catch((error: unknown) =>
+            skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
+          ),
+      },
+    standby.length > 0 && {
+      title: `Starting ${standby.length} standby members`,
+      run: () => driver.start(lab, standby),
+    },
+    plan.insecurePort !== undefined && {
+      title: `Starting the unauthenticated proxy on 127.0.0.1:${plan.insecurePort}`,
+      run: () => startProxy(lab),
+    },
+  ];
+  return { steps: steps.filter((step) => step !== false), withoutPlugin };
+}
+
+/** Starts the only node of a folder that has joined another lab. */
+async function startJoined(lab: OpenLab): Promise<readonly string[]> {
+  await lab.driver.clearLeftovers(lab);
+  await lab.driver.prepare(lab, () => undefined);
+  await lab.driver.start(lab, lab.plan.members);
+  return [];
+}
+
+/** Renews the lab's certificates if necessary, and updates their copy in the user's kubeconfig. Returns true if any were renewed. */
+export async function renewCertificates(
+  lab: OpenLab,
+  { warn }: Reporter,
+  membersNowMs?: number,
+): Promise<boolean> {
+  const isRenewed = await ensurePki(lab, membersNowMs);
+  if (isRenewed) warn("Renewed the lab's certificates, which had less than 90 days left.");
+  await refreshKubeconfig(lab).catch((error: unknown) =>
+    warn(`Could not update the lab's credentials in your kubeconfig: ${errorMessage(error)}`),
+  );
+  return isRenewed;
+}
+
+/** A killed process holds its ports until its last thread has ended. */
+async function becomesFree(port: number): Promise<boolean> {
+  for (let tries = 0; tries < 10; tries++) {
+    if (await canListen(port)) return true;
+    await delay(200);
+  }
+  return false;
+}
+
+/** The kubeconfig names a port, and another program on it would receive the lab's requests. */
+async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberStatus>): Promise<void> {
+  for (const member of lab.plan.members) {
+    // A lab works without its page, and the dashboard keeps trying by itself.
+    if (member.kind === 'dashboard') continue;
+    const state = states.get(member.name)?.state ?? 'down';
+    for (const port of state === 'down' ? neededPorts(member) : []) {
+      if (await becomesFree(port)) continue;
+      const again = `or run "kubelab down --name ${lab.plan.name}" to delete this lab and all its data`;
+      throw new Error(
+        `port ${port} on 127.0.0.1, which ${member.name} of this lab needs, is in use: free the port and try again (${again})`,
+      );
+    }
+  }
+}
+
+/** The API is served even if another program uses the ports for Ingresses. */
+function neededPorts({ kind, published }: MemberPlan): number[] {
+  return kind === 'lb' && published.rest !== undefined ? [published.rest] : Object.values(published);
+}

@@ -1,0 +1,108 @@
+import { UsageError } from '@kubelab/component-base';
+import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import { LabFolder, type LabState, logFault, openCompose, openFolder, type OpenLab } from '@kubelab/lab';
+import { claimPlan, takeCreationLock } from '@kubelab/lab/folder';
+import {
+  extendPlan,
+  isUpstream,
+  type LabConfig,
+  type LabPlan,
+  type LabRequest,
+  planLab,
+} from '@kubelab/lab/plan';
+import { SaveFolder } from '@kubelab/lab/saves';
+import { usableDriver } from '../up/choose-driver.ts';
+import { chooseParts } from '../up/choose-parts.ts';
+import { chooseRuntime } from '../up/choose-runtime.ts';
+import { requireCniSupport } from '../up/cni.ts';
+import type { UpFlags } from '../up/flags.ts';
+import { proxyChoice, requireProxyMode } from '../up/proxy-mode.ts';
+import { requestOf, requireHosts, requireRoom } from '../up/request.ts';
+import { stopChanged } from '../up/stop-changed.ts';
+import type { Reporter } from './reporter.ts';
+import { bringUp, type StartedLab } from './start.ts';
+
+export interface UpOptions {
+  readonly name: string;
+  /** These take precedence over `config`. */
+  readonly settings: UpFlags;
+  /** Its notices are reported once the settings are known to be valid. */
+  readonly config: LabConfig;
+  /** The name of the cluster, if `kubelab kind` creates the lab. */
+  readonly kindCluster?: string;
+  /** If set, a machine that can only run hollow nodes is an error with this hint. */
+  readonly insteadOfHollow?: string;
+  /** True if the caller already holds the lab's creation lock. */
+  readonly hasLock?: boolean;
+}
+
+/** Creates a lab or extends an existing one, starts it, and waits until it is ready. Invalid settings change nothing. */
+export async function upLab(options: UpOptions, report: Reporter): Promise<StartedLab> {
+  const folder = new LabFolder(options.name);
+  await using _lock = options.hasLock === true ? undefined : await takeCreationLock(folder, report.info);
+  const state = await folder.read();
+  const { request, isFallback } = await resolveRequest(options, state?.plan, report);
+  await folder.requireOwn();
+  if (state === undefined && (await openCompose(folder.name).catch(() => undefined)) !== undefined)
+    report.info(
+      `Compose has a lab in this folder. This creates a second lab, which kubelab's commands use until you run "kubelab down".`,
+    );
+  const lab = await (state === undefined
+    ? createLab(folder, request, isFallback)
+    : extendLab(folder, state, request));
+  return await bringUp(lab, report, { waitMs: options.settings.wait });
+}
+
+/** Plans a new lab and writes its folder, without starting it. The caller holds the creation lock. */
+export async function createLab(
+  folder: LabFolder,
+  request: LabRequest,
+  isFallback = false,
+): Promise<OpenLab> {
+  const plan = await claimPlan(folder, undefined, request, (allocate) => ({
+    ...planLab(request, allocate),
+    ...(isFallback && { isFallback }),
+  }));
+  await folder.create({ version: 1, plan, down: [] });
+  if (!isUpstream(plan, 'apiserver')) await new SaveFolder(folder.images).setFirstDue(true);
+  return openFolder(folder);
+}
+
+async function extendLab(folder: LabFolder, state: LabState, request: LabRequest): Promise<OpenLab> {
+  const plan = await claimPlan(folder, state.plan, request, (allocate) =>
+    extendPlan(state.plan, request, allocate),
+  );
+  const down = plan.members.filter(({ name }) => state.down.includes(name));
+  await logFault(folder.images, 'start', down, () => folder.create({ version: 1, plan, down: [] }));
+  const lab = await openFolder(folder);
+  await stopChanged(lab, state.plan);
+  return lab;
+}
+
+/** Validates the settings, and chooses the driver, the container runtime and the programs of the control plane. */
+async function resolveRequest(
+  { name, settings, config, kindCluster, insteadOfHollow }: UpOptions,
+  current: LabPlan | undefined,
+  report: Reporter,
+): Promise<{ readonly request: LabRequest; readonly isFallback: boolean }> {
+  const wanted = { ...requestOf(name, settings, config, current), kindCluster };
+  requireRoom(wanted);
+  const proxy = proxyChoice(settings, current);
+  if (current?.joined !== undefined)
+    throw new UsageError(`${name} is a node of lab "${current.joined.lab}"`, 'another --name');
+  for (const notice of config.notices) report.info(notice);
+  for (const warning of featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []))
+    report.info(`warning: ${warning}`);
+  const choice = { mayInstall: settings.yes === true, report, insteadOfHollow };
+  const driver = current?.driver ?? (await usableDriver(wanted.driver, choice));
+  requireCniSupport({ ...wanted, driver });
+  requireHosts(driver, wanted, current);
+  await requireProxyMode({ ...proxy, driver }, choice);
+  const parts = await chooseParts(settings, config, { ...wanted, driver }, current, report.warn);
+  const runtime =
+    wanted.runtime ?? (current === undefined ? await chooseRuntime(driver, report.info) : undefined);
+  return {
+    request: { ...wanted, ...proxy, driver, runtime, parts },
+    isFallback: driver === 'hollow' && wanted.driver === undefined,
+  };
+}

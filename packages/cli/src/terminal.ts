@@ -1,0 +1,91 @@
+/** How commands talk to the user: messages, questions and the progress of operations. */
+import { createInterface } from 'node:readline/promises';
+import { isatty } from 'node:tty';
+import type { LabPlan } from '@kubelab/lab/plan';
+import { KUBELAB } from '@kubelab/lab/self';
+import { nameFlag } from './core/name-flag.ts';
+import type { Reporter, Step } from './operations/reporter.ts';
+
+/** 128 plus the number of SIGINT, as shells report it. */
+const INTERRUPTED = 130;
+
+/** Rewrites the commands in a message to match how kubelab was started: `./kubelab up` in a checkout, `npx kubelab up` under npx. */
+export function asCalled(message: string): string {
+  // The tutor of a lesson sets this for the commands that are typed inside the lab.
+  if (process.env.KUBELAB_WITHIN_LESSON !== undefined) return message;
+  return message.replaceAll(/"kubelab (?=[a-z])/g, `"${KUBELAB} `);
+}
+
+/** Prints a message on stdout. */
+export function tell(line: string): void {
+  process.stdout.write(asCalled(`${line}\n`));
+}
+
+/** Prints a message on stderr. */
+export function warn(line: string): void {
+  process.stderr.write(asCalled(`${line}\n`));
+}
+
+/** Resolves with the trimmed answer. Rejects if the user presses Ctrl+C or Ctrl+D. */
+export async function ask(question: string, output: NodeJS.WriteStream): Promise<string> {
+  using lines = createInterface({ input: process.stdin, output });
+  return (await lines.question(question)).trim();
+}
+
+/** Warns that data is about to be lost. On a terminal it throws unless the user agrees; in a script it continues. */
+export async function confirmLoss(warning: string, question: string): Promise<void> {
+  process.stderr.write(`Warning: ${warning}\n`);
+  if (!process.stdin.isTTY || !process.stderr.isTTY) return;
+  if (!/^y(es)?$/i.test(await ask(`${question} [y/N] `, process.stderr).catch(() => '')))
+    throw new Error('canceled');
+}
+
+/** Until the result is disposed, Ctrl+C prints what is left unfinished and exits. */
+export function exitOnInterrupt(unfinished: string): Disposable {
+  const exit = () => {
+    warn(`\ninterrupted: ${unfinished}`);
+    process.exit(INTERRUPTED);
+  };
+  process.once('SIGINT', exit);
+  return { [Symbol.dispose]: () => void process.removeListener('SIGINT', exit) };
+}
+
+/** Shows progress on `out`, and warnings on stderr. `unfinished` is the message for a start that the user interrupts. */
+export function terminalReporter(
+  out: NodeJS.WriteStream = process.stdout,
+  unfinished = partlyStarted,
+): Reporter {
+  return {
+    info: (line) => void out.write(asCalled(`${line}\n`)),
+    warn,
+    out,
+    ask: isatty(0) ? (question) => ask(question, out) : undefined,
+    async runSteps(steps, plan) {
+      const list = await taskList(steps, out);
+      using _handler = exitOnInterrupt(unfinished(plan));
+      await list.run();
+    },
+  };
+}
+
+function partlyStarted(plan: LabPlan): string {
+  const flag = nameFlag(plan);
+  return `the lab is partly started; run "kubelab up${flag}" to finish, or "kubelab down${flag}" to delete it`;
+}
+
+async function taskList(steps: readonly Step[], out: NodeJS.WriteStream) {
+  const { Listr, ListrLogger, ProcessOutput } = await import('listr2');
+  // By default, the list is drawn on stdout.
+  const rendererOptions =
+    out === process.stdout ? {} : { logger: new ListrLogger({ processOutput: new ProcessOutput(out, out) }) };
+  return new Listr(
+    steps.map((step) => ({
+      title: step.title,
+      skip: step.isSkipped === true,
+      async task(_: unknown, task: { output: string; skip(reason: string): void }) {
+        await step.run((line) => (task.output = line), task.skip.bind(task));
+      },
+    })),
+    { renderer: process.stdout.isTTY && out.isTTY ? 'default' : 'simple', rendererOptions },
+  );
+}

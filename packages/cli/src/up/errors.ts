@@ -1,0 +1,29 @@
+/** Errors of `up` with the facts that a caller with other flags, such as `kubelab kind`, needs to write its own hint. */
+import { UsageError } from '@kubelab/component-base';
+import type { DriverName, Obstacle } from '@kubelab/lab/plan';
+
+/** The settings only work with one of `drivers`. */
+export class WrongDriverError extends UsageError {
+  readonly drivers: readonly DriverName[];
+
+  constructor(message: string, hint: string, drivers: readonly DriverName[]) {
+    super(message, hint);
+    this.drivers = drivers;
+  }
+}
+
+/** The container engine cannot run nodes. */
+export class EngineError extends Error {
+  readonly summary: string;
+  readonly fix: string;
+
+  constructor({ why, mend }: Obstacle) {
+    const summary = `the docker driver does not work on this machine: ${why}`;
+    const netns =
+      process.platform === 'linux' ? '"kubelab up --driver netns" as root creates real nodes, and ' : '';
+    const hollow = '"kubelab up --driver hollow" creates nodes that run no containers';
+    super(`${summary}.\nTo fix that, ${mend}.\nWithout an engine, ${netns}${hollow}.`);
+    this.summary = summary;
+    this.fix = mend;
+  }
+}

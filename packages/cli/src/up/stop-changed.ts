@@ -1,0 +1,60 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { OpenLab } from '@kubelab/lab';
+import {
+  clocksOfLab,
+  findMember,
+  type LabPlan,
+  memberCommand,
+  type MemberPlan,
+  membersOf,
+} from '@kubelab/lab/plan';
+
+/** Stops the running members that have to restart because `up` has changed the plan. */
+export async function stopChanged(lab: OpenLab, before: LabPlan): Promise<void> {
+  await stopChangedParts(lab, before);
+  await renewBalancer(lab, before);
+  await renewListener(lab, before);
+}
+
+/** Stops the members whose program or flags have changed, and those that are no longer needed. */
+async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
+  const choices = (plan: LabPlan) =>
+    JSON.stringify([
+      plan.upstream,
+      plan.store,
+      plan.extraArgs,
+      plan.proxyMode,
+      plan.ipvsScheduler,
+      plan.clusterCidr,
+      clocksOfLab(plan),
+    ]);
+  if (choices(before) === choices(lab.plan)) return;
+  const command = (plan: LabPlan, member: MemberPlan | undefined) =>
+    JSON.stringify(member && memberCommand(plan, member, { config: '', data: '' }));
+  const states = await lab.driver.status(lab);
+  for (const member of before.members.toReversed()) {
+    const isSame = command(before, member) === command(lab.plan, findMember(lab.plan, member.name));
+    if (!isSame && (states.get(member.name)?.state ?? 'down') !== 'down') await lab.driver.stop(lab, member);
+  }
+}
+
+/** Restarts the balancer, because it forwards ports of nodes and only reads them at its start. */
+async function renewBalancer(lab: OpenLab, before: LabPlan): Promise<void> {
+  const countOf = (plan: LabPlan) => membersOf(plan, 'node').flatMap(({ node }) => node?.ports ?? []).length;
+  const [balancer] = membersOf(lab.plan, 'lb');
+  if (balancer === undefined || countOf(before) === countOf(lab.plan) || lab.plan.driver !== 'netns') return;
+  const running = (await lab.driver.status(lab)).get(balancer.name)?.state === 'running';
+  if (running) await lab.driver.stop(lab, balancer);
+}
+
+/** Certificates name the addresses by which the API is reached, and its servers and the balancer learn of others at their start. */
+async function renewListener({ folder, plan, driver, ...lab }: OpenLab, before: LabPlan): Promise<void> {
+  if (JSON.stringify(before.listen) === JSON.stringify(plan.listen)) return;
+  const states = await driver.status({ folder, plan });
+  for (const member of [...membersOf(plan, 'lb'), ...membersOf(plan, 'apiserver')]) {
+    if (states.get(member.name)?.state === 'running') await driver.stop({ folder, plan, ...lab }, member);
+    for (const end of ['crt', 'key'])
+      await rm(join(folder.config(member.name), `pki/apiserver.${end}`), { force: true });
+  }
+}
