@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { OpenLab } from '@kubelab/lab';
 import { type EngineSettings, readEngineSettings } from '@kubelab/lab/folder';
 import { ImageStore, normalizeImage } from '@kubelab/lab/images';
-import { LESSON_NODES } from '@kubelab/lab/plan';
+import { describeLab, LESSON_NODES } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { needsOf } from './core/needs.ts';
 import { commandsIn } from './core/step-text.ts';
@@ -46,8 +46,9 @@ export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | u
     unreachableImages(images, lab, machine),
     Promise.all(hosts.map((host) => hostAnswers(host, machine))),
   ]);
-  const where =
-    lab.plan.driver === 'netns' ? "in this machine's program folders, which the nodes use" : 'on the nodes';
+  const where = describeLab(lab.plan).usesHostPrograms
+    ? "in this machine's program folders, which the nodes use"
+    : 'on the nodes';
   return [
     ...needs.impossible,
     ...(programs.length === 0 ? [] : [`${programs.join(', ')}: not installed ${where}`]),

@@ -9,9 +9,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import { must } from '@kubelab/component-base';
 import { type OpenLab, requireMember, type TerminalOptions } from '@kubelab/lab';
-import { CONTAINER_PATHS } from '@kubelab/lab/docker';
 import { ALLOWLIST_MARK } from '@kubelab/lab/netns';
-import { inside, membersOf } from '@kubelab/lab/plan';
+import { describeLab, inside, membersOf } from '@kubelab/lab/plan';
 import { pack } from 'tar-stream';
 import type { AssetFile } from './lesson.ts';
 
@@ -51,11 +50,11 @@ export class Machine {
 
   constructor(lab: OpenLab, node: string) {
     // The commands of a hollow node would run on the user's machine.
-    if (lab.plan.driver === 'hollow')
+    if (!describeLab(lab.plan).hasContainers)
       throw new Error('the nodes of this lab are hollow, so they cannot run scripts');
     this.#lab = lab;
     this.#node = node;
-    this.#folder = `${lab.plan.driver === 'docker' ? CONTAINER_PATHS.data : lab.folder.data(node)}/lesson`;
+    this.#folder = `${lab.driver.pathsOf(lab, requireMember(lab.plan, node)).data}/lesson`;
   }
 
   /** The words that run a script of `inside/` on the node. */
@@ -84,7 +83,7 @@ export class Machine {
 
   /** Whether scripts may run on the node. On `netns` it must see only the machine's program folders. */
   isUsable(): Promise<boolean> {
-    return this.#test('-e', this.#lab.plan.driver === 'netns' ? ALLOWLIST_MARK : '/');
+    return this.#test('-e', describeLab(this.#lab.plan).usesHostPrograms ? ALLOWLIST_MARK : '/');
   }
 
   /** Gives the node its tools, and removes what the last lesson has left. `programs` are the machine's own, by their names in the lab. */
@@ -104,7 +103,7 @@ export class Machine {
       if (await this.#test('-x', path)) kit.entry({ name: `bound/${name}`, type: 'symlink', linkname: path });
       else kit.entry({ name: `bound/${name}`, mode: 0o755 }, readFileSync(path));
     }
-    if (plan.driver === 'netns') kit.entry({ name: 'needs-allowlist' }, '');
+    if (describeLab(plan).usesHostPrograms) kit.entry({ name: 'needs-allowlist' }, '');
     kit.entry({ name: 'package.json' }, '{"type":"module"}');
     kit.entry(
       { name: 'kubeconfig', mode: 0o600 },

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { OpenLab } from '@kubelab/lab';
-import { LESSON_NODES } from '@kubelab/lab/plan';
+import { describeLab, LESSON_NODES } from '@kubelab/lab/plan';
 import type { Page } from './core/scenario.ts';
 import { lacksOf } from './lacks.ts';
 import { isBuiltIn, type Lesson, readAssets, readLessonFile } from './lesson.ts';
@@ -43,7 +43,7 @@ export interface Verdict {
 
 /** The machine of the terminal and the scripts. A hollow lab has none. */
 export function firstMachine(lab: OpenLab): Machine | undefined {
-  return lab.plan.driver === 'hollow' ? undefined : new Machine(lab, LESSON_NODES[0]);
+  return describeLab(lab.plan).hasContainers ? new Machine(lab, LESSON_NODES[0]) : undefined;
 }
 
 /** Makes the cluster and the nodes new and gives them the lesson's files. Returns what the lesson needs and the lab has not. */

@@ -1,5 +1,6 @@
 /** What the page and the command line show of the course and of the present lesson. */
 import type { OpenLab } from '@kubelab/lab';
+import { describeLab } from '@kubelab/lab/plan';
 import type { CourseRow, CurrentLesson, LessonView } from '@kubelab/ui-common/lesson';
 import { type LessonReport, type Progress, stepReport } from './core/progress.ts';
 import { stepsOf } from './core/scenario.ts';
@@ -29,11 +30,11 @@ export function courseRows(folders: readonly string[]): CourseRow[] {
 
 export function lessonView(lab: OpenLab): LessonView {
   const current = currentOf(lab);
-  const isHollow = lab.plan.driver === 'hollow';
+  const { hasContainers } = describeLab(lab.plan);
   return {
     course: courseRows(lessonFolders()),
-    ownKubeconfig: isHollow ? lab.folder.kubeconfig : undefined,
-    current: current && { ...currentView(current, isHollow), consent: consentFor(current, lab) },
+    ownKubeconfig: hasContainers ? undefined : lab.folder.kubeconfig,
+    current: current && { ...currentView(current, hasContainers), consent: consentFor(current, lab) },
   };
 }
 
@@ -45,7 +46,7 @@ function consentFor({ lesson, page }: Current, { plan }: OpenLab): CurrentLesson
   return { folder: following.folder, notice: noticeFor([following], plan.driver) };
 }
 
-export function currentView({ lesson, page, place, state }: Current, isHollow: boolean): CurrentLesson {
+export function currentView({ lesson, page, place, state }: Current, hasContainers: boolean): CurrentLesson {
   const texts = readPageText(lesson, page);
   const helpOf = (help: Help) =>
     texts[help].length === 0 ? undefined : place.helps.includes(help) ? texts[help] : [];
@@ -59,7 +60,7 @@ export function currentView({ lesson, page, place, state }: Current, isHollow: b
     pageIndex: place.pageIndex,
     text: texts.text,
     check:
-      page.verify === undefined || isHollow
+      page.verify === undefined || !hasContainers
         ? undefined
         : { isDone: place.passed.includes(place.pageIndex), found: place.found },
     hint: helpOf('hint'),

@@ -1,15 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import type { ClientConfig, KubeClient } from '@kubelab/client';
-import { realClock, realRandom, silentLogger, UsageError } from '@kubelab/component-base';
+import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
 import { storeAccess } from '@kubelab/lab/folder';
-import type { OutsideStore } from '@kubelab/lab/plan';
+import { type OutsideStore, requireCapability } from '@kubelab/lab/plan';
 import type { EtcdClient } from '@kubelab/rpc/client';
 
 /** The path of the administrator's kubeconfig. The folder of a node that has joined another lab has none. */
 export function adminKubeconfig({ folder, plan }: DriverLab): string {
-  if (plan.joined !== undefined)
-    throw new UsageError(`${plan.name} is a node of lab "${plan.joined.lab}"`, 'run the command in that lab');
+  requireCapability(plan, 'hasControlPlane');
   return folder.kubeconfig;
 }
 

@@ -1,7 +1,6 @@
 import { Node } from '@kubelab/api';
 import { askSupervisor, type OpenLab } from '@kubelab/lab';
-import { CONTAINER_PATHS } from '@kubelab/lab/docker';
-import type { MemberPlan } from '@kubelab/lab/plan';
+import { describeLab, type MemberPlan } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { adminClient } from './clients.ts';
 import { STOPPING } from './nodes.ts';
@@ -26,7 +25,7 @@ done`;
 /** Adds the taint to a node or removes it. A lab whose API does not answer can still be stopped and started. */
 export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {
   // For a node that joined there are no administrator's credentials on this machine.
-  if (lab.plan.joined !== undefined) return;
+  if (!describeLab(lab.plan).hasControlPlane) return;
   using client = await adminClient(lab);
   try {
     const node = await client.get(Node, { name }, { timeoutMs: API_MS });
@@ -45,7 +44,7 @@ const API_MS = 5000;
 /** If the node does not run or does not answer, it is stopped without ending its pods first. */
 export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {
   if ((await lab.driver.status(lab)).get(node.name)?.state !== 'running') return;
-  const config = lab.plan.driver === 'docker' ? CONTAINER_PATHS.config : lab.folder.config(node.name);
+  const { config } = lab.driver.pathsOf(lab, node);
   const words = ['sh', '-c', TELL, 'sh', `${config}/kubelet.conf`];
   await setStopping(lab, node, true);
   // A signal to a shared process would concern all its nodes.

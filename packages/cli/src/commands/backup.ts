@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
-import { requireCapability } from '@kubelab/lab/plan';
+import { describeLab, requireCapability } from '@kubelab/lab/plan';
 import { SaveFolder, takeTurn } from '@kubelab/lab/saves';
 import { SNAPSHOT, VOLUMES, writeBackup } from '../backup/backup-file.ts';
 import { leftOutOfBackup } from '../backup/left-out.ts';
@@ -31,7 +31,7 @@ export const backup = defineCommand({
     const scratch = await mkdtemp(join(tmpdir(), 'kubelab-backup-'));
     try {
       await saveSnapshot(lab, join(scratch, SNAPSHOT));
-      const isInVolumes = lab.plan.driver === 'docker';
+      const isInVolumes = describeLab(lab.plan).keepsDataInVolumes;
       if (isInVolumes) {
         const { saveClaims } = await import('../backup/volume-files.ts');
         await saveClaims(lab, join(scratch, VOLUMES));

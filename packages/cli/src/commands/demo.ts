@@ -3,7 +3,7 @@ import type { Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
-import { type LabPlan, membersOf } from '@kubelab/lab/plan';
+import { describeLab, type LabPlan, membersOf } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
 import { DEMO_NAMESPACE, demoUrl, HOLLOW_DEMO } from '@kubelab/ui-common/demo';
 import { demoText } from '@kubelab/ui-common/demo-manifests';
@@ -51,7 +51,7 @@ async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise
     await until('the previous demo is still being deleted', waitMs, () => removeDemo(client));
   tell(`Starting the demo in the namespace ${DEMO_NAMESPACE}.`);
   await applyDemo(client);
-  const webPort = plan.driver === 'hollow' ? undefined : membersOf(plan, 'lb')[0]?.published.web;
+  const webPort = describeLab(plan).hasPodNetwork ? membersOf(plan, 'lb')[0]?.published.web : undefined;
   await until(
     'the demo is not responding',
     waitMs,
@@ -118,7 +118,7 @@ function nextSteps(plan: LabPlan, pods: readonly Pod[], webPort: number | undefi
   return [
     `The demo is running: the frontend on ${nodesOf('front').toSorted().join(', ')}, the counter on ${victim}.`,
     '',
-    ...(plan.driver === 'hollow'
+    ...(!describeLab(plan).hasContainers
       ? [`  ${HOLLOW_DEMO.replace('. ', '.\n  ')}`]
       : [`  ${page}`, '  shows which pod responds. Keep it open to see requests fail and recover:']),
     '',

@@ -15,6 +15,8 @@ import {
 } from '@kubelab/lab/folder';
 import { networkNames, probeNetns } from '@kubelab/lab/netns';
 import {
+  describeDriver,
+  DRIVER_NAMES,
   type DriverName,
   freeNodeName,
   JOIN_CONFIG,
@@ -25,7 +27,7 @@ import {
 } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { apiClient } from '../cluster/clients.ts';
-import { invalidValue } from '../core/flag-values.ts';
+import { oneOf } from '../core/flag-values.ts';
 import { discover } from '../join/discover.ts';
 import { writeJoinedFiles } from '../join/joined-files.ts';
 import { requireAddress, reserveLink } from '../join/reserve-link.ts';
@@ -79,7 +81,8 @@ export const join = defineCommand({
     using client = await apiClient(config);
     const info = await readJoinInfo(client);
     const driver = usableDriver(flags.driver, info);
-    if (driver === 'netns') await requireNamespaces();
+    const { hasContainers, hasMemberNetwork } = describeDriver(driver);
+    if (hasContainers) await requireNamespaces();
     await requireProxyMode(
       { ...info, driver },
       { mayInstall: false, report: { ...terminalReporter(), info: () => undefined } },
@@ -93,17 +96,16 @@ export const join = defineCommand({
     const addresses = nodes.flatMap(({ status }) => (status?.addresses ?? []).map((each) => each.address));
     const { memberCidr } = info;
     const link =
-      driver === 'hollow' || (await hasNetworkOf(info))
+      !hasMemberNetwork || (await hasNetworkOf(info))
         ? undefined
         : await reserveLink(client, { node: name, machine: ownAddress, memberCidr, taken: addresses });
-    const place =
-      driver === 'hollow'
-        ? { address: ownAddress, index: 1, kubeletPort: await freePort() }
-        : { ...(link ?? requireAddress(memberCidr, new Set(addresses))), kubeletPort: 10_250 };
+    const place = hasMemberNetwork
+      ? { ...(link ?? requireAddress(memberCidr, new Set(addresses))), kubeletPort: 10_250 }
+      : { address: ownAddress, index: 1, kubeletPort: await freePort() };
     const joined: JoinedLab = {
       ...info,
       // A node in namespaces has a loopback interface of its own, so it needs the internal address.
-      server: driver === 'hollow' ? url : info.internalServer,
+      server: hasMemberNetwork ? info.internalServer : url,
       ...(link === undefined ? {} : { link: { vni: link.vni, remote: labAddress } }),
     };
     const others = await otherClaims(folder.path);
@@ -111,8 +113,13 @@ export const join = defineCommand({
     const state = { version: 1, plan, down: [] } as const;
     await folder.create(state);
     await writeClaim(claimOf(folder.path, plan));
-    const isHollow = driver === 'hollow';
-    const files = { config: folder.config(name), server: joined.server, ca, token: flags.token, isHollow };
+    const files = {
+      config: folder.config(name),
+      server: joined.server,
+      ca,
+      token: flags.token,
+      hasContainers,
+    };
     await writeJoinedFiles(client, files);
     const lab = { folder, state, plan, driver: await driverOf(driver) };
     await writeNodeFiles(lab);
@@ -133,15 +140,16 @@ async function readJoinInfo(client: KubeClient): Promise<JoinInfo> {
 }
 
 function usableDriver(wanted: string | undefined, joined: JoinInfo): DriverName {
-  const driver = wanted ?? joined.driver;
-  if (driver === 'hollow') return driver;
-  if (driver !== 'netns' && driver !== 'docker') throw invalidValue('driver', driver, 'use netns or hollow');
-  if (driver === 'docker' && joined.driver !== 'docker')
+  const driver =
+    oneOf('driver', wanted ?? joined.driver, DRIVER_NAMES, 'use netns or hollow') ?? joined.driver;
+  const [node, lab] = [describeDriver(driver), describeDriver(joined.driver)];
+  if (!node.hasContainers) return driver;
+  if (node.needsEngine && !lab.needsEngine)
     throw new UsageError(
       'a node cannot join with the docker driver, because a Docker container cannot reach the network of the lab',
       'use "--driver netns", or "--driver hollow" for a node that runs no containers',
     );
-  if (joined.driver !== 'netns')
+  if (!lab.hasBridge)
     throw new UsageError(
       `nodes that run containers cannot join a lab that uses the ${joined.driver} driver`,
       'run "kubelab up --nodes N" in that lab to add nodes, or use "--driver hollow" to join a node that runs no containers',

@@ -1,5 +1,5 @@
 import { labNames, openCompose, type OpenLab, openLab } from '@kubelab/lab';
-import { COMPOSE_LAB, fromHost, membersOf } from '@kubelab/lab/plan';
+import { COMPOSE_LAB, describeLab, fromHost, membersOf } from '@kubelab/lab/plan';
 import { table } from '../core/table.ts';
 import { defineCommand, toggle } from './command.ts';
 
@@ -35,7 +35,7 @@ async function describe(name: string): Promise<LabRow> {
   const [balancer] = membersOf(lab.plan, 'lb');
   return {
     name,
-    driver: lab.plan.compose === undefined ? lab.plan.driver : 'compose',
+    driver: describeLab(lab.plan).label,
     state: await stateOf(lab),
     nodes: membersOf(lab.plan, 'node').length,
     server: balancer === undefined ? '' : `https://${fromHost(lab.plan, balancer, 'rest')}`,

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { attempt, errorMessage, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
+import { describeLab } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import { KUBELAB } from '@kubelab/lab/self';
 import {
@@ -34,7 +35,6 @@ import { invalidValue } from '../core/flag-values.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { hasTerminal } from '../learn/consent.ts';
 import { findLessonLab, hostOf, type LabWish, runningLab } from '../learn/lesson-lab.ts';
-import { THIS_COMMAND } from '../this-command.ts';
 import {
   DEFAULT_LAB,
   forTerminal,
@@ -44,6 +44,7 @@ import {
   showCourse,
   showPage,
 } from '../learn/show.ts';
+import { THIS_COMMAND } from '../this-command.ts';
 import { defineCommand, toggle } from './command.ts';
 
 interface Turn {
@@ -163,10 +164,10 @@ async function play(lab: OpenLab, lesson: Lesson, host: Host): Promise<number> {
 }
 
 async function showCurrent(lab: OpenLab, saysWhere: boolean): Promise<number> {
-  const { name, driver } = lab.plan;
-  const isHollow = driver === 'hollow';
-  const view = currentView(requireCurrent(lab), isHollow);
-  const terminal = isHollow
+  const { name } = lab.plan;
+  const { hasContainers } = describeLab(lab.plan);
+  const view = currentView(requireCurrent(lab), hasContainers);
+  const terminal = !hasContainers
     ? ([
         `export KUBECONFIG=${shellQuote(lab.folder.kubeconfig)}`,
         `for your own terminal; "${KUBELAB}" needs --name ${name}`,
@@ -231,7 +232,7 @@ async function verify(words: readonly string[], wish: LabWish, waitMs: number): 
   // A mistake in a single lesson is told before a lab is started for it.
   if (folders.length === 1) readLesson(folders[0] ?? '');
   const lab = await runningLab(wish, folders.flatMap(ifValid));
-  if (lab.plan.driver === 'hollow')
+  if (!describeLab(lab.plan).hasContainers)
     throw new Error("the nodes of this lab are hollow, and a lesson's scripts never run on your machine");
   requireIdle(lab);
   writePlace(lab.folder, undefined);

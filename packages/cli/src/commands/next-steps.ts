@@ -1,5 +1,5 @@
 /** What `up`, `start` and `restore` print once the lab is ready. */
-import { type LabPlan, listNames, membersOf } from '@kubelab/lab/plan';
+import { describeLab, type LabPlan, listNames, membersOf } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
 import { pageAddress } from '../cluster/page-address.ts';
 import { commandLines } from '../core/command-lines.ts';
@@ -11,8 +11,9 @@ import { hollowNotice } from '../up/hollow-notice.ts';
 
 export async function printStarted(started: StartedLab): Promise<void> {
   const { plan } = started.lab;
-  if (plan.joined !== undefined)
-    return tell(`${plan.members.map(({ name }) => name).join(', ')} of lab "${plan.joined.lab}" started`);
+  const { hasControlPlane, cluster } = describeLab(plan);
+  if (!hasControlPlane)
+    return tell(`${plan.members.map(({ name }) => name).join(', ')} of lab "${cluster}" started`);
   process.stdout.write(nextSteps(started, await pageAddress(started.lab)));
   process.stdout.write(asCalled(await hollowNotice(plan)));
 }
@@ -58,7 +59,7 @@ function nextSteps(
 
 /** How a user's own images get into the lab, and how what they serve is reached. */
 function ownApplicationRows(plan: LabPlan): [string, string][] {
-  if (plan.driver === 'hollow') return [];
+  if (!describeLab(plan).hasContainers) return [];
   const registry = membersOf(plan, 'images')[0]?.published.registry;
   const web = membersOf(plan, 'lb')[0]?.published.web;
   const rows: [string, string][] = [

@@ -11,7 +11,7 @@ import {
 import type { DeepReadonly, KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
-import { membersOf } from '@kubelab/lab/plan';
+import { describeLab, membersOf } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { openForward, type PodPort } from '../cluster/forward.ts';
 import { addressOf, type Way, waysTo } from '../core/service-access.ts';
@@ -54,7 +54,7 @@ export async function openService(lab: DriverLab, request: ServiceRequest): Prom
     if (url !== undefined) request.onAddress(url);
     if (ways.length > 0) return 0;
   }
-  if (lab.plan.driver === 'hollow')
+  if (!describeLab(lab.plan).hasContainers)
     throw new Error('pods on hollow nodes run no containers, so the Service cannot respond');
   if (port.protocol === 'UDP') throw new Error('only TCP ports can be forwarded');
   // Reports a Service without endpoints now rather than with the first connection.

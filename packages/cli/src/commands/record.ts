@@ -30,7 +30,7 @@ export const record = defineCommand({
     );
     process.stdout.write(
       'The data of Secrets is left out. Copies of the values that are still in the history of etcd were removed from objects\n' +
-        'and logs, unless they are shorter than 4 bytes or part of a name (see docs/recording.md for the exact rules).\n' +
+        'and logs, unless they are shorter than 4 bytes or part of a name (see docs/reference/recording.md for the exact rules).\n' +
         'Removing older values and other credentials is best effort, so review the recording before you share it.\n',
     );
     return 0;

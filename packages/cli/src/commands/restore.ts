@@ -5,7 +5,7 @@ import { UsageError } from '@kubelab/component-base';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
 import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
-import { membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
+import { describeDriver, describeLab, membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, VOLUMES } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
@@ -44,7 +44,7 @@ export const restore = defineCommand({
       if (header.plan.insecurePort !== undefined)
         tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
       const [images] = membersOf(lab.plan, 'images');
-      for (const port of lab.plan.driver === 'hollow' ? [] : (images?.formerRegistryPorts ?? []))
+      for (const port of describeLab(lab.plan).hasContainers ? (images?.formerRegistryPorts ?? []) : [])
         tell(
           `the registry is now at localhost:${images?.published.registry}; nodes can also reach it as localhost:${port}`,
         );
@@ -84,11 +84,11 @@ async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratc
       await rename(join(scratch, part), join(folder.path, part));
     }
     const lab = { folder, state, plan, driver: await driverOf(plan.driver) };
-    if (plan.driver === 'docker') await fillVolumes(lab, scratch);
+    if (describeLab(plan).keepsDataInVolumes) await fillVolumes(lab, scratch);
     else await restoreStore(lab, join(scratch, SNAPSHOT), (member) => folder.data(member));
     return lab;
   } catch (error) {
-    if (before.driver === 'docker') await removeObjects(folder);
+    if (describeDriver(before.driver).needsEngine) await removeObjects(folder);
     await folder.remove();
     await rmdir(folder.path).catch(() => undefined);
     await withdrawClaim(folder.path);

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
+import { describeLab } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import { memberNames } from '../completion/suggestions.ts';
 import { shellQuote } from '../core/shell-quote.ts';
@@ -67,7 +68,7 @@ function parsePlace(lab: OpenLab, text: string): Place {
 
 /** A hollow node has no file system of its own except its data folder. */
 function rootOf(lab: OpenLab, member: string): string {
-  return lab.plan.driver === 'hollow' ? lab.folder.data(member) : '';
+  return describeLab(lab.plan).hasContainers ? '' : lab.folder.data(member);
 }
 
 async function commandOf(

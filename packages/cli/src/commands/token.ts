@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isStatus, Secret } from '@kubelab/api';
 import { realRandom, rfc3339, UsageError } from '@kubelab/component-base';
 import { askSupervisor, type OpenLab, openLab } from '@kubelab/lab';
-import { apiAddress, JOIN_GROUP, parseToken } from '@kubelab/lab/plan';
+import { apiAddress, describeLab, JOIN_GROUP, parseToken } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
 import { caCertificateHash } from '@kubelab/pki/cluster-info';
 import { adminClient } from '../cluster/clients.ts';
@@ -51,7 +51,7 @@ async function create(lab: OpenLab, ttlMs: number, description: string | undefin
   const [id, secret] = [randomText(6), randomText(16)];
   using client = await adminClient(lab);
   await writeJoinObjects(client, lab);
-  if (lab.plan.driver === 'netns') await askSupervisor(lab.folder.socket, { op: 'links' });
+  if (describeLab(lab.plan).hasBridge) await askSupervisor(lab.folder.socket, { op: 'links' });
   await client.create(Secret, {
     metadata: { name: `bootstrap-token-${id}`, namespace: NAMESPACE },
     type: TYPE,

@@ -1,4 +1,4 @@
-import { inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { describeLab, inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 
 export interface ScrapeFiles {
   /** The token of a service account that may read metrics. */
@@ -24,7 +24,7 @@ export function scrapeConfig(plan: LabPlan, files: ScrapeFiles): Readonly<Record
       .filter((member) => member.ports[port] !== undefined)
       .map((member) => inside(member, port));
   const kubelets = at('node', 'kubelet');
-  const onNodes = plan.driver === 'hollow' ? [] : Object.entries(NODE_PORTS);
+  const onNodes = describeLab(plan).hasPodNetwork ? Object.entries(NODE_PORTS) : [];
   const jobs: Job[] = [
     { name: 'apiserver', targets: at('apiserver', 'rest') },
     { name: 'scheduler', targets: at('scheduler', 'https') },

@@ -1,5 +1,5 @@
 import type { Ingress, Node, Service } from '@kubelab/api';
-import { isConditionTrue } from '@kubelab/api/conditions';
+import { isNodeReady } from '@kubelab/api/conditions';
 import type { DeepReadonly } from '@kubelab/client';
 
 type ServicePort = NonNullable<DeepReadonly<Service>['spec']['ports']>[number];
@@ -102,9 +102,8 @@ function ingressWays(
 }
 
 function nodeAddresses(nodes: readonly DeepReadonly<Node>[]): { name: string; ip: string }[] {
-  return nodes.flatMap(({ metadata, status }) => {
-    const isReady = isConditionTrue(status?.conditions, 'Ready');
+  return nodes.filter(isNodeReady).flatMap(({ metadata, status }) => {
     const ip = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
-    return isReady && ip !== undefined ? [{ name: metadata.name, ip }] : [];
+    return ip === undefined ? [] : [{ name: metadata.name, ip }];
   });
 }

@@ -49,7 +49,8 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     return new Session({ subject, cluster, sandbox, settleMs, timeoutMs, signal });
   };
 
-  const replaysUpstream = test.fault !== undefined && upstream !== undefined;
+  const confirms = upstream !== undefined;
+  const replaysUpstream = test.fault !== undefined && confirms;
   async function explore(): Promise<Omit<Report, 'durationMs'>> {
     using session = openSession(replaysUpstream);
     const baseline = await session.learn(tell);
@@ -83,7 +84,7 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
 
   const result = await explore();
   const notes = [...result.notes];
-  if (upstream !== undefined && !replaysUpstream && result.findings.length > 0)
+  if (confirms && !replaysUpstream && result.findings.length > 0)
     await confirm(result.findings).catch((error: unknown) => {
       signal.throwIfAborted();
       notes.push(`confirmation on real Kubernetes: ${errorMessage(error)}`);

@@ -4,6 +4,8 @@ import {
   getCondition,
   ignoring,
   Ingress,
+  isNodeReady,
+  isPodReady,
   Namespace,
   Node,
   PersistentVolumeClaim,
@@ -62,7 +64,7 @@ export async function missingPods(client: KubeClient): Promise<string | undefine
   const [deployments, pods] = await Promise.all([client.list(Deployment, { namespace }), demoPods(client)]);
   for (const { metadata, spec } of deployments.items) {
     const own = pods.filter((pod) => pod.metadata.labels?.app === metadata.name);
-    const waiting = own.find(({ status }) => getCondition(status?.conditions, 'Ready')?.status !== 'True');
+    const waiting = own.find((pod) => !isPodReady(pod));
     if (waiting !== undefined) return `${waiting.metadata.name} ${reasonOf(waiting)}`;
     if (own.length !== spec.replicas) return `${metadata.name} has ${own.length} of ${spec.replicas} pods`;
   }
@@ -88,6 +90,5 @@ function reasonOf({ spec, status }: Pod): string {
 
 async function readyNodes(client: KubeClient): Promise<Set<string>> {
   const { items } = await client.list(Node);
-  const ready = items.filter(({ status }) => getCondition(status?.conditions, 'Ready')?.status === 'True');
-  return new Set(ready.map(({ metadata }) => metadata.name));
+  return new Set(items.filter(isNodeReady).map(({ metadata }) => metadata.name));
 }

@@ -4,11 +4,11 @@ import type { LabFolder } from '@kubelab/lab';
 import {
   discoverEngine,
   findEngine,
-  useEngineOf,
   networkMtu,
   networkName,
   obstacleOf,
   THIS_HOST,
+  useEngineOf,
   wayOutMtu,
 } from '@kubelab/lab/docker';
 import { canListen, otherClaims, pkiExpiry, readProxyFiles } from '@kubelab/lab/folder';
@@ -16,6 +16,8 @@ import { checkKernel, probeNetns } from '@kubelab/lab/netns';
 import {
   ANY_ENGINE,
   COMPOSE_PORTS,
+  describeDriver,
+  describeLab,
   type DriverName,
   type Engine,
   type LabPlan,
@@ -39,13 +41,16 @@ interface Subject {
 
 /** Looks at the machine and changes nothing on it. */
 export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<Facts> {
-  if (plan?.driver === 'docker') await useEngineOf(folder);
-  const engine = await (plan?.driver === 'docker' ? findEngine() : discoverEngine());
+  const lab = plan && describeLab(plan);
+  if (lab?.needsEngine) await useEngineOf(folder);
+  const engine = await (lab?.needsEngine ? findEngine() : discoverEngine());
   const engineMs = engine.state === 'running' ? Date.parse(engine.info.SystemTime ?? '') : Number.NaN;
   const clockSkewMs = Number.isNaN(engineMs) ? undefined : engineMs - Date.now();
   const driver = asked.driver ?? (plan?.isFallback === true ? undefined : plan?.driver);
   const isUsed =
-    engine.state === 'running' && obstacleOf(engine) === undefined && (driver ?? 'docker') === 'docker';
+    engine.state === 'running' &&
+    obstacleOf(engine) === undefined &&
+    describeDriver(driver ?? 'docker').needsEngine;
   const used = isUsed ? engine : undefined;
   const home = dirname(folder.path);
   const [compose, buildx, kubectl, netns, kernel, takenPorts, firewall, wayOut] = await Promise.all([
@@ -92,7 +97,7 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
       authoritiesMs: expiry.authoritiesMs - Date.now(),
     },
     engineMtu: used && (await networkMtu('bridge')),
-    labMtu: used && plan && plan.compose === undefined ? await networkMtu(networkName(plan)) : undefined,
+    labMtu: used && plan && lab?.managesMembers ? await networkMtu(networkName(plan)) : undefined,
   };
 }
 

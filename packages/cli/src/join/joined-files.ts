@@ -14,8 +14,8 @@ export interface JoinedFiles {
   readonly server: string;
   readonly ca: string;
   readonly token: string;
-  /** A hollow node only consists of a kubelet. */
-  readonly isHollow: boolean;
+  /** A node without containers only runs a kubelet. */
+  readonly hasContainers: boolean;
 }
 
 /**
@@ -27,7 +27,7 @@ export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): 
   await mkdir(join(config, 'pki'), { recursive: true, mode: 0o700 });
   await write('pki/ca.crt', ca);
   await write('bootstrap-kubelet.conf', tokenKubeconfig(server, ca, token));
-  if (files.isHollow) return;
+  if (!files.hasContainers) return;
   for (const [component, name] of Object.entries(NODE_ACCOUNTS)) {
     const { status } = await client.createSubresource<{ status: { token: string } }>(
       ServiceAccount,

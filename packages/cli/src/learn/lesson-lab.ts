@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
 import { LabFolder, openFolder, type OpenLab, requireMember, setDown } from '@kubelab/lab';
 import { takeCreationLock } from '@kubelab/lab/folder';
-import { findMember, LESSON_NODES, type MemberPlan } from '@kubelab/lab/plan';
+import { describeLab, findMember, LESSON_NODES, type MemberPlan } from '@kubelab/lab/plan';
 import { findProgram } from '@kubelab/lab/processes';
 import { FIRST_READY } from '@kubelab/lab/saves';
 import { ensureTutor, firstMachine, type Host, type Lesson, readPlace } from '@kubelab/learn';
@@ -36,7 +36,7 @@ export async function findLessonLab({ name, driver }: LabWish): Promise<OpenLab 
   const folder = new LabFolder(name);
   if ((await folder.read()) === undefined) return undefined;
   const lab = await openFolder(folder);
-  if (lab.plan.joined !== undefined || findMember(lab.plan, LESSON_NODES[0]) === undefined)
+  if (!describeLab(lab.plan).hasControlPlane || findMember(lab.plan, LESSON_NODES[0]) === undefined)
     throw new UsageError(
       `lab "${name}" was not created for lessons, and a lesson would reset it`,
       'choose another --name',
@@ -102,7 +102,7 @@ export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
     },
     async programs() {
       // The members' image has its own.
-      if (lab.plan.driver !== 'netns') return {};
+      if (!describeLab(lab.plan).usesHostPrograms) return {};
       const kubectl = (await findProgram('kubectl')) ?? (await provideKubectl(lab, yes));
       return { node: process.execPath, kubectl: await realpath(kubectl) };
     },

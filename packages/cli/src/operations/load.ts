@@ -9,7 +9,7 @@ import { UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { flushLab } from '@kubelab/lab/folder';
 import { ImageStore, readArchive, withTag } from '@kubelab/lab/images';
-import { type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { describeLab, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { Reporter } from './reporter.ts';
@@ -74,12 +74,13 @@ async function loadIntoNodes(
   );
   const stopped = only?.find((node) => !running.includes(node));
   if (stopped !== undefined) throw new Error(`${stopped.name} is not running`);
-  if (lab.plan.driver === 'hollow') return;
+  const { hasContainers, runtime } = describeLab(lab.plan);
+  if (!hasContainers) return;
   // The archive is deleted afterwards, so that every node has to be done with it, also if another one fails.
   const taken = await Promise.allSettled(
     running.map(async (node) => {
       const [command = '', ...args] =
-        lab.plan.runtime === 'containerd'
+        runtime === 'containerd'
           ? await lab.driver.shellCommand(lab, node, CONTAINERD_LOAD)
           : await lab.driver.dockerCommand(lab, node, ['load', '--quiet']);
       const child = spawn(command, args, { stdio: ['pipe', 'ignore', 'pipe'] });

@@ -3,8 +3,8 @@ import { errorMessage } from '@kubelab/component-base';
 import { inTurns, logFault, type MemberStatus, type OpenLab, operate, setDown } from '@kubelab/lab';
 import { canListen, claimOf, ensurePki, flushLab, writeClaim, writeNodeFiles } from '@kubelab/lab/folder';
 import {
+  describeLab,
   firstToStart,
-  isUpstream,
   MEMBER_KINDS,
   type MemberPlan,
   membersOf,
@@ -66,9 +66,9 @@ export async function bringUp(
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
   // The claims of a machine are lost when it restarts.
-  if (state.plan.compose === undefined) await writeClaim(claimOf(lab.folder.path, state.plan));
+  if (describeLab(state.plan).managesMembers) await writeClaim(claimOf(lab.folder.path, state.plan));
   const startMs = performance.now();
-  const withoutPlugin = await (open.plan.joined === undefined
+  const withoutPlugin = await (describeLab(open.plan).hasControlPlane
     ? startCluster(open, report, waitMs)
     : startJoined(open));
   return { lab: open, tookMs: performance.now() - startMs, withoutPlugin };
@@ -112,19 +112,18 @@ function startSteps(
     wanted.map(({ name }) => name).filter((name) => ['down', 'restarting'].includes(stateOf(name))),
   );
   const hasOwnCni = plan.cni === 'none';
-  // A node's DNS server and ingress controller only serve once the node runs containers and is Ready.
-  const hasNodeServices = plan.driver !== 'hollow' && !hasOwnCni;
+  const { managesMembers, hasEmbeddedEtcd, hasBuiltInRoles, hasBuiltInCni, canBeSaved } = describeLab(plan);
   const withoutPlugin: string[] = [];
   const steps: (Step | false)[] = [
-    plan.compose === undefined && { title: 'Creating certificates', run: () => writeNodeFiles(lab) },
+    managesMembers && { title: 'Creating certificates', run: () => writeNodeFiles(lab) },
     { title: `Preparing the network (${plan.driver})`, run: (tell) => driver.prepare(lab, tell) },
     { title: `Starting ${first.length} members`, run: () => driver.start(lab, first) },
     // A light lab is ready in about the time that the etcd client takes to load.
-    plan.light !== true && {
+    !hasEmbeddedEtcd && {
       title: 'Waiting for etcd to elect a leader',
       run: (tell) => storeReady({ ...waiter, tell }),
     },
-    isUpstream(plan, 'apiserver') && {
+    !hasBuiltInRoles && {
       title: `Creating RBAC roles and starting ${needed.length - first.length} more members`,
       async run(tell) {
         await rolesReady({ ...waiter, tell });
@@ -144,14 +143,14 @@ function startSteps(
     },
     !hasOwnCni && {
       title: 'Waiting for DNS',
-      isSkipped: !hasNodeServices,
+      isSkipped: !hasBuiltInCni,
       run: (tell) => dnsReady({ ...waiter, tell }),
     },
     new SaveFolder(lab.folder.images).isFirstDue &&
-      !isUpstream(plan, 'apiserver') && {
+      canBeSaved && {
         title: 'Saving the initial state for "kubelab reset"',
         run: (_, skip) =>
-          saveFirstReady(labSite(lab), hasNodeServices).catch((error: unknown) =>
+          saveFirstReady(labSite(lab), hasBuiltInCni).catch((error: unknown) =>
             skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
           ),
       },

@@ -1,14 +1,15 @@
-import { UsageError } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { LabFolder, type LabState, logFault, openCompose, openFolder, type OpenLab } from '@kubelab/lab';
 import { claimPlan, takeCreationLock } from '@kubelab/lab/folder';
 import {
+  describeDriver,
+  describeLab,
   extendPlan,
-  isUpstream,
   type LabConfig,
   type LabPlan,
   type LabRequest,
   planLab,
+  requireCapability,
 } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { usableDriver } from '../up/choose-driver.ts';
@@ -64,7 +65,7 @@ export async function createLab(
     ...(isFallback && { isFallback }),
   }));
   await folder.create({ version: 1, plan, down: [] });
-  if (!isUpstream(plan, 'apiserver')) await new SaveFolder(folder.images).setFirstDue(true);
+  if (describeLab(plan).canBeSaved) await new SaveFolder(folder.images).setFirstDue(true);
   return openFolder(folder);
 }
 
@@ -88,8 +89,7 @@ async function resolveRequest(
   const wanted = { ...requestOf(name, settings, config, current), kindCluster };
   requireRoom(wanted);
   const proxy = proxyChoice(settings, current);
-  if (current?.joined !== undefined)
-    throw new UsageError(`${name} is a node of lab "${current.joined.lab}"`, 'another --name');
+  if (current !== undefined) requireCapability(current, 'hasControlPlane', 'another --name');
   for (const notice of config.notices) report.info(notice);
   for (const warning of featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []))
     report.info(`warning: ${warning}`);
@@ -103,6 +103,6 @@ async function resolveRequest(
     wanted.runtime ?? (current === undefined ? await chooseRuntime(driver, report.info) : undefined);
   return {
     request: { ...wanted, ...proxy, driver, runtime, parts },
-    isFallback: driver === 'hollow' && wanted.driver === undefined,
+    isFallback: wanted.driver === undefined && !describeDriver(driver).hasContainers,
   };
 }

@@ -7,14 +7,7 @@ import { askPlacements } from '@kubelab/inspect/placement';
 import { type History, idOf, type Recording } from '@kubelab/inspect/recording';
 import { loggedFaults, type MemberStatus, type OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import {
-  describeMember,
-  isUpstream,
-  type MemberKind,
-  type MemberPlan,
-  membersOf,
-  upstreamProgram,
-} from '@kubelab/lab/plan';
+import { describeLab, type MemberKind, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { storeOfFolder, StoreReader } from '@kubelab/supervisor/control/store-status';
 import { adminClient } from '../cluster/clients.ts';
 import { boardOf } from '../cluster/question-board.ts';
@@ -90,7 +83,7 @@ export async function gatherRecording(
     const member = plan.members.find((each) => each.name === name);
     return object === undefined
       ? []
-      : [{ name, isUp: member === undefined || isUp(member), keepsLogs: plan.driver !== 'hollow' }];
+      : [{ name, isUp: member === undefined || isUp(member), keepsLogs: describeLab(plan).hasContainers }];
   });
   const present = pods.flatMap(({ object }) => (object === undefined ? [] : [object as Pod]));
   const logs = hasLogs
@@ -108,10 +101,10 @@ export async function gatherRecording(
     lab: plan.name,
     driver: plan.driver,
     madeAtMs,
-    members: plan.members.map((member) => {
+    members: describeLab(plan).members.map((member) => {
       const { name, kind } = member;
       const { state = 'down', isCut = false } = states.get(name) ?? {};
-      const [program, view] = [upstreamProgram(plan, kind), raft[name]];
+      const [program, view] = [member.program, raft[name]];
       const store = view && {
         id: view.id,
         leader: view.leader ?? '',
@@ -126,7 +119,7 @@ export async function gatherRecording(
         isCut,
         ...(store && { store }),
         ...(program && { program }),
-        isLeader: describeMember(plan, member).leadsUnelected,
+        isLeader: member.leadsUnelected,
       };
     }),
     raft,
@@ -149,7 +142,7 @@ async function presentSecrets(lab: OpenLab): Promise<object[]> {
 async function whyNoApi(lab: OpenLab, countUp: (kind: MemberKind) => number): Promise<string | undefined> {
   if (countUp('apiserver') === 0) return 'no API server can be reached';
   if (countUp('lb') === 0) return 'the API load balancer cannot be reached';
-  if (lab.plan.store === undefined && countUp('etcd') <= membersOf(lab.plan, 'etcd').length / 2)
+  if (!describeLab(lab.plan).hasExternalEtcd && countUp('etcd') <= membersOf(lab.plan, 'etcd').length / 2)
     return 'etcd has no quorum';
   return readApiText(lab, '/api/v1/namespaces?limit=1').then(
     () => undefined,
@@ -178,7 +171,8 @@ async function raftViews(lab: OpenLab, members: readonly MemberPlan[]): Promise<
 }
 
 async function tablesOf(lab: OpenLab, pods: readonly string[], hasScheduler: boolean) {
-  if (isUpstream(lab.plan, 'scheduler')) throw new Error("upstream's scheduler does not keep them");
+  if (!describeLab(lab.plan).keepsSchedulerDecisions)
+    throw new Error("upstream's scheduler does not keep them");
   if (!hasScheduler) throw new Error('no scheduler is running');
   using client = await adminClient(lab);
   const ask = async () => {

@@ -1,13 +1,11 @@
 /** Reads all that the store still has: from a member that runs, with or without a quorum, or else from a member's files. */
-import { cp, mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
-import type { DriverLab } from '@kubelab/lab';
-import { CONTAINER_PATHS, containerName, HOSTED_PATHS } from '@kubelab/lab/docker';
+import type { DriverLab, OpenLab } from '@kubelab/lab';
 import { gatewayAccess } from '@kubelab/lab/folder';
-import { fromHost, isUpstream, type MemberPlan, membersOf } from '@kubelab/lab/plan';
-import { run } from '@kubelab/lab/processes';
+import { describeLab, fromHost, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { type KeyValue as JsonKeyValue, type Ranged, StoreGateway } from '@kubelab/lab/saves';
 
 export interface KeyValue {
@@ -43,14 +41,14 @@ interface Watched {
 }
 
 /** `isUp` says whether a member runs and can be reached. */
-export async function openStore(lab: DriverLab, isUp: (member: MemberPlan) => boolean): Promise<StoreSource> {
+export async function openStore(lab: OpenLab, isUp: (member: MemberPlan) => boolean): Promise<StoreSource> {
   const members = membersOf(lab.plan, 'etcd');
   const urls =
     lab.plan.store?.urls ??
     members.filter(isUp).map((etcd) => `https://${fromHost(lab.plan, etcd, 'client')}`);
   const running = urls.length === 0 ? undefined : await ofRunning(lab, urls);
   if (running !== undefined) return running;
-  if (lab.plan.store !== undefined || isUpstream(lab.plan, 'etcd'))
+  if (!describeLab(lab.plan).canReadEtcdFiles)
     throw new Error("no etcd member responds, and the files of upstream's etcd cannot be read");
   let newest: StoreSource | undefined;
   const problems: string[] = [];
@@ -83,7 +81,8 @@ async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<Store
     return undefined;
   }
   const { url, first, last } = best;
-  const hasMajority = lab.plan.store !== undefined || answers.length > membersOf(lab.plan, 'etcd').length / 2;
+  const hasMajority =
+    describeLab(lab.plan).hasExternalEtcd || answers.length > membersOf(lab.plan, 'etcd').length / 2;
   return {
     first,
     last,
@@ -139,15 +138,12 @@ function decoded({ key, value = '', mod_revision, version = '0' }: JsonKeyValue)
   };
 }
 
-async function ofFiles({ plan, folder }: DriverLab, member: MemberPlan): Promise<StoreSource> {
+async function ofFiles(lab: OpenLab, member: MemberPlan): Promise<StoreSource> {
   const { readData } = await import('@kubelab/etcd-lite/read-data');
   const scratch = await mkdtemp(join(tmpdir(), 'kubelab-record-'));
   try {
     const copy = join(scratch, 'member');
-    const host = plan.members.find(({ name }) => name === member.host);
-    const inContainer = `${containerName(plan, host ?? member)}:${(host ? HOSTED_PATHS : CONTAINER_PATHS).data}/member`;
-    if (plan.driver === 'docker') await run(['docker', 'cp', inContainer, copy], undefined, READ_MS);
-    else await cp(join(folder.data(member.name), 'member'), copy, { recursive: true });
+    await lab.driver.copyData(lab, member, 'member', copy);
     const store = await readData(copy);
     return {
       first: Math.max(1, store.compactRevision),

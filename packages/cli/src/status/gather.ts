@@ -3,7 +3,7 @@ import { getCondition, isMemberPod, isPodReady, lacksCniPlugin, Lease, Node, Pod
 import { errorMessage } from '@kubelab/component-base';
 import type { MemberState, OpenLab } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
-import { describeMember, fromHost, type MemberKind, membersOf, upstreamProgram } from '@kubelab/lab/plan';
+import { describeLab, describeMember, fromHost, type MemberKind, membersOf } from '@kubelab/lab/plan';
 import { adminClient, storeClient } from '../cluster/clients.ts';
 
 /** The format of `kubelab status --json`, which scripts depend on. */
@@ -66,10 +66,9 @@ const ELECTION_MS = 2000;
 export async function gatherView(lab: OpenLab): Promise<LabView> {
   const asked = storeRoles(lab);
   const [states, stores, api] = await Promise.all([lab.driver.status(lab), asked, readApi(lab, asked)]);
-  const members = lab.plan.members.map(({ name, kind }): MemberReport => {
+  const members = describeLab(lab.plan).members.map(({ name, kind, program }): MemberReport => {
     const { state, pid, container, isCut } = states.get(name) ?? { state: 'down' };
     const role = state === 'running' ? (stores.get(name) ?? api.roles.get(name)) : undefined;
-    const program = upstreamProgram(lab.plan, kind);
     return { name, kind, state, ...role, pid, container, isCut: isCut || undefined, program };
   });
   return {

@@ -1,6 +1,6 @@
 /** `up --cni none`: a lab whose pod network comes from a CNI plugin that the user installs. */
 import { UsageError } from '@kubelab/component-base';
-import type { LabCni, LabPlan, LabRequest } from '@kubelab/lab/plan';
+import { describeDriver, type LabCni, type LabPlan, type LabRequest } from '@kubelab/lab/plan';
 import { oneOf } from '../core/flag-values.ts';
 import { WrongDriverError } from './errors.ts';
 
@@ -24,7 +24,7 @@ export function requireCniSupport({
 }: Pick<LabRequest, 'cni' | 'driver' | 'runtime' | 'kindCluster'>): void {
   if (cni !== 'none') return;
   const setting = kindCluster === undefined ? '"--cni none" (disableDefaultCNI)' : 'disableDefaultCNI';
-  if (driver === 'hollow')
+  if (!describeDriver(driver).hasContainers)
     throw new WrongDriverError(
       `${setting} requires real nodes, because hollow nodes cannot run a CNI plugin`,
       '"--driver docker" or "--driver netns"',

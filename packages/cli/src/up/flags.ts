@@ -1,10 +1,9 @@
 import type { Flags } from '@kubelab/component-base';
 import { featureGatesFlag, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
-import { IP_FAMILIES } from '@kubelab/lab/plan';
+import { IP_FAMILIES, kubeProxyFlags } from '@kubelab/lab/plan';
 import { toggle } from '../commands/command.ts';
 import { DRIVERS, TIMINGS } from '../completion/suggestions.ts';
 import { partFlags } from './choose-parts.ts';
-import { proxyFlags } from './proxy-mode.ts';
 
 /** The flags of `up`. */
 export const UP_FLAGS = {
@@ -53,7 +52,7 @@ export const UP_FLAGS = {
     suggest: IP_FAMILIES,
     description: 'the IP family of the pods, Services and nodes of a new lab: ipv4 (default), ipv6 or dual',
   },
-  ...proxyFlags,
+  ...kubeProxyFlags,
   'node-cpu': { type: 'string', description: 'the CPU capacity of each node (default 4)' },
   'node-memory': { type: 'string', description: 'the memory capacity of each node (default 4Gi)' },
   'kubelet-arg': {

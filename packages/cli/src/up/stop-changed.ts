@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import type { OpenLab } from '@kubelab/lab';
 import {
   clocksOfLab,
+  describeLab,
   findMember,
+  kubeProxyOptionsOf,
   type LabPlan,
   memberCommand,
   type MemberPlan,
@@ -24,8 +26,7 @@ async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
       plan.upstream,
       plan.store,
       plan.extraArgs,
-      plan.proxyMode,
-      plan.ipvsScheduler,
+      kubeProxyOptionsOf(plan),
       plan.clusterCidr,
       clocksOfLab(plan),
     ]);
@@ -43,7 +44,12 @@ async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
 async function renewBalancer(lab: OpenLab, before: LabPlan): Promise<void> {
   const countOf = (plan: LabPlan) => membersOf(plan, 'node').flatMap(({ node }) => node?.ports ?? []).length;
   const [balancer] = membersOf(lab.plan, 'lb');
-  if (balancer === undefined || countOf(before) === countOf(lab.plan) || lab.plan.driver !== 'netns') return;
+  if (
+    balancer === undefined ||
+    countOf(before) === countOf(lab.plan) ||
+    !describeLab(lab.plan).balancerForwardsNodePorts
+  )
+    return;
   const running = (await lab.driver.status(lab)).get(balancer.name)?.state === 'running';
   if (running) await lab.driver.stop(lab, balancer);
 }

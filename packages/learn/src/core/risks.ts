@@ -1,5 +1,5 @@
 /** Describes what a third-party lesson can do to the user's machine. It only searches text, so it can miss things. Pure. */
-import type { LabPlan } from '@kubelab/lab/plan';
+import { describeDriver, type LabPlan } from '@kubelab/lab/plan';
 
 export type Driver = LabPlan['driver'];
 
@@ -67,7 +67,7 @@ export function riskNotice(lessons: readonly LessonFiles[], driver: Driver): str
     ...described,
     `What a lesson can do with the ${driver} driver:`,
     ...ABILITIES[driver].map((sentence) => `  ${sentence}`),
-    ...(driver === 'hollow'
+    ...(!describeDriver(driver).hasContainers
       ? []
       : [
           'kubelab searches the files for privileged pods and host paths, but scripts can hide or download them.',

@@ -102,3 +102,8 @@ export type Verdict = Omit<Row, 'name'>;
 export function fine(found: string): Verdict {
   return { level: 'ok', found };
 }
+
+/** Whether the user chose hollow nodes, as opposed to getting them because nothing else works. */
+export function wantsHollowNodes({ driver }: Facts): boolean {
+  return driver === 'hollow';
+}

@@ -1,13 +1,19 @@
-import { type DriverName, type Obstacle, refusalOf } from '@kubelab/lab/plan';
+import {
+  describeDriver,
+  type DriverCapabilities,
+  type DriverName,
+  type Obstacle,
+  refusalOf,
+} from '@kubelab/lab/plan';
 import { certificates } from './certificate-row.ts';
-import { type Facts, fine, type Row, type Verdict } from './facts.ts';
+import { type Facts, fine, type Row, type Verdict, wantsHollowNodes } from './facts.ts';
 import { cgroups, disk, inotify, memory, modules, selinux, wsl } from './kernel-rows.ts';
 import { firewall, mtu, ports, proxy, routes } from './network-rows.ts';
 import { rootless, subids } from './rootless-rows.ts';
 import { buildx, clock, compose, engine, kubectl } from './tool-rows.ts';
 
 /** A check returns nothing if its subject does not concern this machine. */
-type Check = (facts: Facts, driver: DriverName) => Verdict | undefined;
+type Check = (facts: Facts, driver: DriverCapabilities) => Verdict | undefined;
 
 const FOR_ALL: Readonly<Record<string, Check>> = {
   nodes,
@@ -37,8 +43,8 @@ const FOR_REAL_NODES: Readonly<Record<string, Check>> = {
 
 /** What the machine has, what is wrong with it and how to fix that. Pure. */
 export function judge(facts: Facts): Row[] {
-  const driver = facts.driver ?? bestDriver(facts);
-  const checks = { ...FOR_ALL, ...(facts.driver === 'hollow' ? {} : FOR_REAL_NODES) };
+  const driver = describeDriver(facts.driver ?? bestDriver(facts));
+  const checks = { ...FOR_ALL, ...(wantsHollowNodes(facts) ? {} : FOR_REAL_NODES) };
   return Object.entries(checks).flatMap(([name, check]) => {
     const verdict = check(facts, driver);
     return verdict === undefined ? [] : [{ name, ...verdict }];
@@ -55,21 +61,21 @@ function bestDriver({ engine, netns }: Facts): DriverName {
   return netns.ok || netns.missing !== undefined ? 'netns' : 'hollow';
 }
 
-function nodes(facts: Facts, driver: DriverName): Verdict {
+function nodes(facts: Facts, driver: DriverCapabilities): Verdict {
   const { engine, netns, isFallback, nameFlag = '' } = facts;
-  if (facts.driver === 'hollow') return fine('hollow, as requested');
-  const found = driver === 'docker' ? 'Docker containers (docker driver)' : 'Linux namespaces (netns driver)';
+  if (wantsHollowNodes(facts)) return fine('hollow, as requested');
+  const found = driver.needsEngine ? 'Docker containers (docker driver)' : 'Linux namespaces (netns driver)';
   const isUsable = (engine.state === 'running' || engine.state === 'podman') && refusal(facts) === undefined;
-  if (driver === 'hollow' || (driver === 'docker' && !isUsable)) {
+  if (!driver.hasContainers || (driver.needsEngine && !isUsable)) {
     const asRoot = facts.host.platform === 'linux' ? ', or as root run "kubelab up --driver netns"' : '';
     return {
       level: 'wrong',
-      found: driver === 'hollow' ? 'only hollow nodes, which run no containers' : 'none',
+      found: driver.hasContainers ? 'none' : 'only hollow nodes, which run no containers',
       problem: `the engine cannot be used${netns.ok ? '' : `; ${netns.why}`}`,
       mend: `fix the engine${asRoot}`,
     };
   }
-  if (driver === 'netns' && !netns.ok) {
+  if (driver.usesHostPrograms && !netns.ok) {
     return netns.missing === undefined
       ? { level: 'wrong', found: 'none', problem: netns.why, mend: 'run "kubelab up --driver docker"' }
       : { level: 'note', found, problem: netns.why, mend: 'run "kubelab up" to install them' };

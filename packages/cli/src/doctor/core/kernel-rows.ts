@@ -1,5 +1,5 @@
 /** The rows about the kernel on which nodes run, which may be that of the engine's virtual machine. Pure. */
-import { CONTROLLERS, type DriverName, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
+import { CONTROLLERS, type DriverCapabilities, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
 import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;
@@ -18,11 +18,11 @@ function gib(bytes: number): string {
 }
 
 /** The kind of virtual machine in which nodes run, if it is not the machine of this process. */
-export function vmOf({ engine }: Facts, driver: DriverName): string | undefined {
-  return driver === 'docker' && engine.state === 'running' && !engine.isHere ? engine.mode : undefined;
+export function vmOf({ engine }: Facts, driver: DriverCapabilities): string | undefined {
+  return driver.needsEngine && engine.state === 'running' && !engine.isHere ? engine.mode : undefined;
 }
 
-function asRoot(command: string, facts: Facts, driver: DriverName): string {
+function asRoot(command: string, facts: Facts, driver: DriverCapabilities): string {
   const vm = vmOf(facts, driver);
   if (vm === 'colima') return `run "colima ssh -- sudo ${command}"`;
   // Under WSL, Docker Desktop has the kernel of this distribution.
@@ -43,7 +43,7 @@ export function cgroups({ kernel: { cgroupVersion, controllers } }: Facts): Verd
   };
 }
 
-export function memory(facts: Facts, driver: DriverName): Verdict | undefined {
+export function memory(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const { memoryBytes, availableBytes } = facts.kernel;
   if (memoryBytes === undefined) return undefined;
   const vm = vmOf(facts, driver);
@@ -69,7 +69,7 @@ function moreMemory({ host }: Facts, vm: string | undefined): string | undefined
   return vm === undefined ? undefined : 'give the virtual machine 4 GB';
 }
 
-export function disk({ kernel: { diskFreeBytes } }: Facts, driver: DriverName): Verdict | undefined {
+export function disk({ kernel: { diskFreeBytes } }: Facts, driver: DriverCapabilities): Verdict | undefined {
   if (diskFreeBytes === undefined) return undefined;
   const found = `${gib(diskFreeBytes)} free`;
   if (diskFreeBytes >= DISK_GOOD_BYTES) return fine(found);
@@ -77,14 +77,13 @@ export function disk({ kernel: { diskFreeBytes } }: Facts, driver: DriverName): 
     level: diskFreeBytes < DISK_MIN_BYTES ? 'wrong' : 'warning',
     found,
     problem: 'each node keeps its own copy of every image, and etcd stops when the disk is full',
-    mend:
-      driver === 'docker'
-        ? 'free up disk space; "docker system df" shows what Docker uses'
-        : 'free up disk space, or set KUBELAB_HOME to a folder on another disk',
+    mend: driver.needsEngine
+      ? 'free up disk space; "docker system df" shows what Docker uses'
+      : 'free up disk space, or set KUBELAB_HOME to a folder on another disk',
   };
 }
 
-export function inotify(facts: Facts, driver: DriverName): Verdict | undefined {
+export function inotify(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const { inotifyInstances: instances, inotifyWatches: watches } = facts.kernel;
   if (instances === undefined || watches === undefined) return undefined;
   const found = `${instances} instances, ${watches} watches`;
@@ -104,7 +103,7 @@ export function inotify(facts: Facts, driver: DriverName): Verdict | undefined {
   };
 }
 
-export function modules(facts: Facts, driver: DriverName): Verdict | undefined {
+export function modules(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const { missingModules, filtersBridges } = facts.kernel;
   if (missingModules !== undefined && missingModules.length > 0) {
     return {
@@ -127,9 +126,9 @@ export function modules(facts: Facts, driver: DriverName): Verdict | undefined {
   };
 }
 
-export function selinux({ selinux, engine }: Facts, driver: DriverName): Verdict | undefined {
+export function selinux({ selinux, engine }: Facts, driver: DriverCapabilities): Verdict | undefined {
   const labels =
-    driver === 'docker' && engine.state === 'running' && hasSecurityOption(engine.info, 'selinux');
+    driver.needsEngine && engine.state === 'running' && hasSecurityOption(engine.info, 'selinux');
   if (!labels) return selinux === undefined ? undefined : fine(selinux);
   return {
     level: 'note',

@@ -1,7 +1,7 @@
 /** The rows about ports, firewalls and internet access. Pure. */
 import {
   COMPOSE_PORTS,
-  type DriverName,
+  type DriverCapabilities,
   hasProxy,
   HIDDEN_LOGIN,
   hidePassword,
@@ -33,7 +33,7 @@ export function ports({ takenPorts }: Facts): Verdict {
   };
 }
 
-export function firewall(facts: Facts, driver: DriverName): Verdict | undefined {
+export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const { engine, host } = facts;
   if (host.platform !== 'linux' || vmOf(facts, driver) !== undefined) return undefined;
   const { active, forward = '' } = facts.firewall;
@@ -41,7 +41,7 @@ export function firewall(facts: Facts, driver: DriverName): Verdict | undefined 
   const programs = active.length === 0 ? 'neither ufw nor firewalld' : active.join(' and ');
   const found = `${programs}; ${policy === undefined ? 'the FORWARD policy is unknown' : `FORWARD policy ${policy}`}`;
   // The netns driver adds the rules that it needs, and a rootless engine has its own network namespace.
-  if (driver !== 'docker' || engine.state !== 'running' || isRootless(facts, driver)) return fine(found);
+  if (!driver.needsEngine || engine.state !== 'running' || isRootless(facts, driver)) return fine(found);
   if (policy === 'DROP' && !/-j (DOCKER|ACCEPT)/.test(forward)) {
     return {
       level: 'wrong',
@@ -56,7 +56,7 @@ export function firewall(facts: Facts, driver: DriverName): Verdict | undefined 
 }
 
 /** Judges the proxy that nodes will get, which is not always the one that the machine uses. */
-export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: DriverName): Verdict {
+export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: DriverCapabilities): Verdict {
   const info = engine.state === 'running' ? engine.info : {};
   const ofEngine = info.HttpsProxy || info.HttpProxy || undefined;
   const shell = proxiesOf(proxies);
@@ -70,7 +70,7 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
     ...Object.entries(proxies).map(([name, value]) => `${name}=${hidePassword(value)}`),
     ...others.flatMap(([whose, url]) => (url === undefined ? [] : `${whose} is ${hidePassword(url)}`)),
   ].join(', ');
-  const given = nodeRegistries(shell, proxyFiles, driver === 'docker' ? info : {});
+  const given = nodeRegistries(shell, proxyFiles, driver.needsEngine ? info : {});
   const missed = [shell.httpsProxy ?? shell.httpProxy, ...others.map(([, url]) => url)].filter(
     (url) => url !== undefined && url !== given.httpProxy && !OF_DESKTOP.test(url),
   );
@@ -92,7 +92,7 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
       : '';
     return { level: 'warning', found, problem: `nodes pull images without this proxy${why}`, mend: set };
   }
-  if (!hasProxy(shell) || ofEngine !== undefined || driver !== 'docker' || engine.state !== 'running')
+  if (!hasProxy(shell) || ofEngine !== undefined || !driver.needsEngine || engine.state !== 'running')
     return fine(found || 'none');
   return {
     level: 'warning',
@@ -104,13 +104,13 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
 
 export function mtu(
   { wayOut, engineMtu = USUAL_MTU, labMtu, nameFlag = '' }: Facts,
-  driver: DriverName,
+  driver: DriverCapabilities,
 ): Verdict | undefined {
   const smallest = Math.min(wayOut?.mtu ?? USUAL_MTU, engineMtu);
   const ofEngine = smallest < (wayOut?.mtu ?? USUAL_MTU) && smallest < USUAL_MTU;
   const found = ofEngine ? `${engineMtu} in the engine` : wayOut && `${wayOut.mtu} on ${wayOut.device}`;
   if (found === undefined) return undefined;
-  if (smallest >= USUAL_MTU || driver !== 'docker') return fine(found);
+  if (smallest >= USUAL_MTU || !driver.needsEngine) return fine(found);
   if (labMtu !== undefined && labMtu > smallest) {
     const problem = `the lab's network has an MTU of ${labMtu}, so pulls and downloads can stall`;
     return {
@@ -128,7 +128,7 @@ export function mtu(
   };
 }
 
-export function routes(facts: Facts, driver: DriverName): Verdict | undefined {
+export function routes(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   if (vmOf(facts, driver) === undefined && !isRootless(facts, driver)) return undefined;
   return {
     level: 'note',

@@ -1,16 +1,16 @@
 /** The rows about engines that run without root. Pure. */
-import type { DriverName } from '@kubelab/lab/plan';
+import type { DriverCapabilities } from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict } from './facts.ts';
 
 /** Images use ids up to that of the user `nobody`. */
 const IDS_MIN = 65_536;
 
-export function isRootless({ engine }: Facts, driver: DriverName): boolean {
-  return driver === 'docker' && engine.state === 'running' && engine.mode === 'rootless';
+export function isRootless({ engine }: Facts, driver: DriverCapabilities): boolean {
+  return driver.needsEngine && engine.state === 'running' && engine.mode === 'rootless';
 }
 
-export function subids(facts: Facts, driver: DriverName): Verdict | undefined {
-  if (facts.subordinateIds === undefined || driver === 'netns') return undefined;
+export function subids(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
+  if (facts.subordinateIds === undefined || driver.usesHostPrograms) return undefined;
   const { count, firstFree, hasTools } = facts.subordinateIds;
   const found = `${count} subordinate user and group ids${hasTools ? '' : ', no newuidmap'}`;
   const range = `${firstFree}-${firstFree + IDS_MIN - 1}`;
@@ -28,7 +28,7 @@ export function subids(facts: Facts, driver: DriverName): Verdict | undefined {
   };
 }
 
-export function rootless(facts: Facts, driver: DriverName): Verdict | undefined {
+export function rootless(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   if (!isRootless(facts, driver)) return undefined;
   return {
     level: 'note',

@@ -1,7 +1,7 @@
 /** The rows about the engine and the programs around it. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
-import { type DriverName, type EngineMode, refusalOf } from '@kubelab/lab/plan';
-import { type Facts, fine, type Verdict } from './facts.ts';
+import { type DriverCapabilities, type EngineMode, refusalOf } from '@kubelab/lab/plan';
+import { type Facts, fine, type Verdict, wantsHollowNodes } from './facts.ts';
 
 const MODES: Readonly<Record<EngineMode, string>> = {
   rootful: 'rootful',
@@ -27,10 +27,10 @@ function rank(version: string): number {
   return Number(major) * 1000 + Number(minor);
 }
 
-export function engine(facts: Facts, driver: DriverName): Verdict {
+export function engine(facts: Facts, driver: DriverCapabilities): Verdict {
   const { engine } = facts;
   // Labs of the other drivers do without an engine.
-  const isNeeded = driver !== 'netns' && facts.driver !== 'hollow';
+  const isNeeded = !driver.usesHostPrograms && !wantsHollowNodes(facts);
   const isTried = facts.triesAnyEngine === true && refusalOf(engine) !== undefined;
   const level = isNeeded ? (isTried ? 'warning' : 'wrong') : 'note';
   if (engine.state !== 'running')
@@ -83,8 +83,8 @@ export function kubectl({ kubectl }: Facts): Verdict {
   };
 }
 
-export function clock({ clockSkewMs, engine }: Facts, driver: DriverName): Verdict | undefined {
-  if (clockSkewMs === undefined || driver !== 'docker' || engine.state !== 'running') return undefined;
+export function clock({ clockSkewMs, engine }: Facts, driver: DriverCapabilities): Verdict | undefined {
+  if (clockSkewMs === undefined || !driver.needsEngine || engine.state !== 'running') return undefined;
   if (Math.abs(clockSkewMs) <= CLOCK_SKEW_MAX_MS) return fine("the engine's clock matches this machine's");
   return {
     level: 'warning',
