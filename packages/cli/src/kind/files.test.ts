@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, mock, suite, test } from 'node:test';
+import { afterEach, beforeEach, suite, test } from 'node:test';
 import { type DriverLab, LabFolder } from '@kubelab/lab';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { parse } from 'yaml';
@@ -88,11 +88,10 @@ suite("a cluster in the user's kubeconfig", () => {
 
 suite('--install', () => {
   test('the program can be written twice, and answers as kind', async () => {
-    const stderr = mock.method(process.stderr, 'write', () => true);
-    await install(at("it's bin"), SILENT);
+    const lines: string[] = [];
+    await install(at("it's bin"), { ...SILENT, info: (line) => void lines.push(line) });
     const path = await install(at("it's bin"), SILENT);
-    stderr.mock.restore();
-    assert.match(String(stderr.mock.calls[0]?.arguments[0]), /export PATH=/);
+    assert.match(String(lines[0]), /export PATH=/);
     assert.match(
       execFileSync(path, ['version'], { encoding: 'utf8' }),
       /^kind v0\.\d+\.\d+ kubelab\S+ \w+\/\w+\n$/,
