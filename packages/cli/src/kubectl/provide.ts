@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { attempt, errorMessage, must } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
-import { describeLab } from '@kubelab/lab/plan';
+import { describeDriver } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { ask } from '../terminal.ts';
 import { download, kubectlUrl, RELEASE } from './download.ts';
@@ -88,7 +88,7 @@ async function versionOf(path: string): Promise<string | undefined> {
 
 /** Returns false if the lab has no container with a kubectl. The image's kubectl only runs on Linux. */
 async function copyFromImage(lab: OpenLab, target: string): Promise<boolean> {
-  if (process.platform !== 'linux' || !describeLab(lab.plan).needsEngine) return false;
+  if (process.platform !== 'linux' || !describeDriver(lab.plan.driver).needsEngine) return false;
   const [container] = [...(await lab.driver.status(lab)).values()].flatMap((each) => each.container ?? []);
   for (const path of container === undefined ? [] : IMAGE_PATHS) {
     if ((await tryRun(['docker', 'cp', '--follow-link', `${container}:${path}`, target])) !== undefined)
