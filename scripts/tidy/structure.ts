@@ -93,7 +93,7 @@ export function unexplainedModuleState(files: readonly SourceFile[]): string[] {
     .filter(({ path, isTest }) => path.startsWith('packages/') && !isTest)
     .flatMap(({ path, text }) =>
       [...text.matchAll(/^((?:(?:\/\/|\/\*\*| \*).*\n)*)(?:(?:export )?let .*\n)+/gm)]
-        .filter(([, comment = '']) => !/\b(process|page)\b/.test(comment))
+        .filter(([, comment = '']) => !/\b(process|page)\b/i.test(comment))
         .map(({ index }) => `${path}:${lineAt(text, index)}`),
     );
 }
