@@ -31,6 +31,7 @@ export {
   type Definition,
   definitionOf,
   hasDefinition,
+  isObject,
   type Field,
   removeDefinition,
 } from './schema/index.ts';

@@ -2,7 +2,7 @@ import { parseDurationNanos } from '@kubelab/component-base/duration';
 import { EvaluationError } from './errors.ts';
 import { Duration, Timestamp } from './values.ts';
 
-const NANOS_PER_SECOND = 1_000_000_000n;
+export const NANOS_PER_SECOND = 1_000_000_000n;
 /** Timestamps are limited to the years 1 to 9999. */
 const TIMESTAMP_SECONDS_MIN = -62_135_596_800n;
 const TIMESTAMP_SECONDS_MAX = 253_402_300_799n;

@@ -98,3 +98,7 @@ export function isSameType(a: CelType, b: CelType): boolean {
   if (a.kind !== b.kind || a.name !== b.name || a.params.length !== b.params.length) return false;
   return a.params.every((inner, i) => isSameType(inner, b.params[i] ?? ERROR));
 }
+
+export const INT_MIN = -(1n << 63n);
+export const INT_MAX = (1n << 63n) - 1n;
+export const UINT_MAX = (1n << 64n) - 1n;

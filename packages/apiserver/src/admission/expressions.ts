@@ -64,7 +64,6 @@ export interface ExpressionScope {
   /** Whether `params` is declared, which is only the case for policies with parameters. */
   readonly hasParams?: boolean;
   readonly paramsType?: CelType | undefined;
-  readonly hasAuthorizer?: boolean;
   /** The variables of a policy; each may refer to previous ones. */
   readonly variables?: readonly NamedExpression[];
   /** The type of `object` and `oldObject`, if all matching objects are of one kind. */
@@ -82,10 +81,8 @@ export function environmentOf(scope: ExpressionScope): Environment {
     namespaceObject: DYN,
   };
   if (scope.hasParams === true) variables['params'] = scope.paramsType ?? DYN;
-  if (scope.hasAuthorizer !== false) {
-    variables['authorizer'] = AUTHORIZER_TYPE;
-    variables['authorizer.requestResource'] = resourceCheckValue(() => DENIED, {}).type;
-  }
+  variables['authorizer'] = AUTHORIZER_TYPE;
+  variables['authorizer.requestResource'] = resourceCheckValue(() => DENIED, {}).type;
   const structs = scope.structType === undefined ? {} : { structType: scope.structType };
   if (scope.variables === undefined) return new Environment({ variables, ...structs });
   const types = new Map<string, CelType>();
@@ -97,7 +94,6 @@ export function environmentOf(scope: ExpressionScope): Environment {
 
 const DENIED: AuthorizerAnswer = { allowed: false, reason: '' };
 
-/** Compiled expressions; for an invalid one, its error. */
 export interface CompiledVariables {
   readonly name: string;
   readonly program: Program;

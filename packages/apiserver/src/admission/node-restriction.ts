@@ -16,7 +16,6 @@ import { apiReferenceOf } from '../authz/node.ts';
 import { nodeOf } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { nodeCertificateRequest, podCertificateRequest } from './node-certificates.ts';
-import { forbiddenNodeLabels } from './node-labels.ts';
 import { checkTokenAudience } from './node-token-audience.ts';
 import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
 
@@ -244,4 +243,42 @@ function sameName(attributes: Attributes, node: string, namespace?: string): voi
   }
   if (attributes.name !== node)
     throw refused(attributes, `can only access the object with the same name as the requesting node`);
+}
+
+/** Labels in Kubernetes' own domains that a kubelet may set on its node. */
+const ALLOWED_LABELS = new Set([
+  'kubernetes.io/hostname',
+  'kubernetes.io/os',
+  'kubernetes.io/arch',
+  'beta.kubernetes.io/os',
+  'beta.kubernetes.io/arch',
+  'beta.kubernetes.io/instance-type',
+  'node.kubernetes.io/instance-type',
+  'failure-domain.beta.kubernetes.io/region',
+  'failure-domain.beta.kubernetes.io/zone',
+  'failure-domain.kubernetes.io/region',
+  'failure-domain.kubernetes.io/zone',
+  'topology.kubernetes.io/region',
+  'topology.kubernetes.io/zone',
+]);
+const ALLOWED_LABEL_DOMAINS = ['kubelet.kubernetes.io', 'node.kubernetes.io'];
+const OWN_DOMAINS = ['kubernetes.io', 'k8s.io'];
+
+/** Returns the labels that a kubelet may not set, because a compromised node could use them to attract pods of other tenants. */
+function forbiddenNodeLabels(keys: readonly string[]): string[] {
+  return keys.filter((key) => !ALLOWED_LABELS.has(key) && isProtected(domainOf(key))).toSorted();
+}
+
+function isProtected(domain: string): boolean {
+  if (ALLOWED_LABEL_DOMAINS.some((allowed) => isWithin(domain, allowed))) return false;
+  return OWN_DOMAINS.some((own) => isWithin(domain, own));
+}
+
+function domainOf(key: string): string {
+  const slash = key.indexOf('/');
+  return slash < 0 ? '' : key.slice(0, slash);
+}
+
+function isWithin(domain: string, parent: string): boolean {
+  return domain === parent || domain.endsWith(`.${parent}`);
 }

@@ -23,10 +23,8 @@ import type { Refusal, Upgraded } from '../kubelet/client.ts';
 import { type Lookup, served as servedBuiltIn } from '../registry/lookup.ts';
 import type { Objects } from '../registry/objects.ts';
 import { textBody } from '../respond/body.ts';
-import { askBackend } from './ask-backend.ts';
-import type { Backends } from './backends.ts';
+import { askBackend, type Backends, endToEnd, forwardedRequest } from './backends.ts';
 import { type Availability, examineBackend, type RemoteResource } from './examine-backend.ts';
-import { endToEnd, forwardedRequest } from './forwarded-request.ts';
 import { AUTOMANAGED, LOCAL_AVAILABILITY, localServices } from './local-services.ts';
 import { RemoteDocuments } from './remote-documents.ts';
 

@@ -1,13 +1,15 @@
 /** Sends requests to aggregated API servers. Headers contain the user, and the front proxy's certificate proves that they are genuine. */
-import { request as httpsRequest, type Agent, type RequestOptions } from 'node:https';
 import type { IncomingMessage } from 'node:http';
+import { type Agent, request as httpsRequest, type RequestOptions } from 'node:https';
 import type { APIService } from '@kubelab/api';
+import { attempt, readAtMost } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
+import type { ApiRequest } from '../core/messages.ts';
 import type { User } from '../core/user.ts';
-import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts';
-import type { ServicePort } from '../services/service-agent.ts';
 import { readIfGiven } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
+import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts';
+import type { ServicePort } from '../services/service-agent.ts';
 
 /** Returns an agent for TLS connections to a Service, by any route to one of its endpoints. */
 export type AgentFor = (service: ServicePort, tls: BackendTls) => Agent;
@@ -106,4 +108,66 @@ export function userHeaders({ name, uid, groups, extra }: User): Record<string, 
     headers[`x-remote-extra-${encodeURIComponent(key).toLowerCase()}`] = [...values];
   }
   return headers;
+}
+
+/** Headers that concern a single connection, or contain the client's credentials, are not forwarded. */
+const WITHHELD = new Set(
+  (
+    'authorization connection content-length expect host http2-settings keep-alive proxy-authorization te trailer ' +
+    'transfer-encoding upgrade'
+  ).split(' '),
+);
+const isWithheld = (name: string): boolean => WITHHELD.has(name) || /^(:|impersonate-|x-remote-)/.test(name);
+
+/** The headers of a request or response that are forwarded. */
+export function endToEnd(
+  headers: Readonly<Record<string, string | readonly string[] | undefined>>,
+): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(headers).flatMap(([name, value]) =>
+      value === undefined || isWithheld(name)
+        ? []
+        : [[name, Array.isArray(value) ? value.join(', ') : (value as string)]],
+    ),
+  );
+}
+
+/** The request as an aggregated server gets it: with headers that name the user in place of the client's credentials. */
+export function forwardedRequest(
+  { method, query, headers, signal }: ApiRequest,
+  path: string,
+  user: User,
+): BackendRequest {
+  const text = query.toString();
+  return {
+    method,
+    path: text === '' ? path : `${path}?${text}`,
+    headers: { ...endToEnd(headers), ...userHeaders(user) },
+    signal,
+  };
+}
+
+const TIMEOUT_MS = 5_000;
+const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
+const CHECKER: User = { name: 'system:kube-aggregator', groups: ['system:masters'] };
+
+/** Sends a GET request to an aggregated server with this server's own identity. */
+export type Ask = (
+  path: string,
+  headers?: Readonly<Record<string, string>>,
+) => Promise<{ readonly code: number; readonly etag: string | undefined; readonly json: unknown }>;
+
+export function askBackend(backends: Backends, apiService: APIService): Ask {
+  return async (path, more = {}) => {
+    const headers = { accept: 'application/json', ...more, ...userHeaders(CHECKER) };
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const response = await backends.send(apiService, { method: 'GET', path, headers, signal });
+    return { code: response.statusCode ?? 0, etag: response.headers.etag, json: await jsonOf(response) };
+  };
+}
+
+async function jsonOf(response: IncomingMessage): Promise<unknown> {
+  const body = await readAtMost(response, ANSWER_BYTES_MAX);
+  if (body === undefined) throw new Error('the response is too large');
+  return attempt<unknown>(() => JSON.parse(body.toString('utf8')));
 }

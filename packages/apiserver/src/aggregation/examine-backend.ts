@@ -1,7 +1,7 @@
 import { type APIService, EndpointSlice, isEndpointReady, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { Lookup } from '../registry/lookup.ts';
-import type { Ask } from './ask-backend.ts';
+import type { Ask } from './backends.ts';
 
 export interface RemoteResource {
   readonly name: string;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { APIService } from '@kubelab/api';
 import { openapiV3From, type RemoteDocument, remoteDocumentOf } from '@kubelab/api/server';
 import type { Clock } from '@kubelab/component-base';
-import type { Ask } from './ask-backend.ts';
+import type { Ask } from './backends.ts';
 
 const FETCH_EVERY_MS = 60_000;
 

@@ -1,9 +1,8 @@
 import { errors } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
-import type { ApiRequest } from '../core/messages.ts';
+import type { ApiRequest, ClientCertificate } from '../core/messages.ts';
 import { anonymous, authenticated, type User } from '../core/user.ts';
 import { bearerToken } from './bearer.ts';
-import { userOfCertificate } from './x509.ts';
 
 /** Identifies users by one kind of token. Returns undefined if the token is of another kind or invalid. */
 export interface TokenAuthenticator {
@@ -90,4 +89,18 @@ export class Authenticator {
     }
     return undefined;
   }
+}
+
+const CREDENTIAL_ID = 'authentication.kubernetes.io/credential-id';
+
+/** Derives the user from the certificate's subject: CN is the name, and each O a group. The chain was verified in the handshake. */
+export function userOfCertificate(certificate: ClientCertificate, nowMs: number): User {
+  const { commonName, organizations, uid, fingerprint, notAfterMs } = certificate;
+  if (commonName === '' || nowMs > notAfterMs) throw errors.unauthorized();
+  return {
+    name: commonName,
+    uid,
+    groups: [...organizations],
+    ...(fingerprint !== undefined && { extra: { [CREDENTIAL_ID]: [`X509SHA256=${fingerprint}`] } }),
+  };
 }

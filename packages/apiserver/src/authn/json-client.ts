@@ -56,7 +56,7 @@ const ANSWER_BYTES_MAX = 1024 * 1024;
 const ATTEMPTS_MAX = 5;
 const FIRST_PAUSE_MS = 500;
 const PAUSE_FACTOR = 1.5;
-const PASSING_CODES = new Set([429, 500, 504]);
+const TRANSIENT_CODES = new Set([429, 500, 504]);
 
 /** A transient error, so the request may be retried. */
 class TransientError extends Error {}
@@ -94,9 +94,9 @@ export class JsonClient {
       try {
         return (await this.ask(Math.max(1, Math.ceil(untilMs - clock.monotonic())), body)) as Answer;
       } catch (error) {
-        const isPassing =
+        const isTransient =
           error instanceof TransientError || (error as NodeJS.ErrnoException).code === 'ECONNRESET';
-        if (!isPassing || attempt === ATTEMPTS_MAX || clock.monotonic() + pauseMs >= untilMs) throw error;
+        if (!isTransient || attempt === ATTEMPTS_MAX || clock.monotonic() + pauseMs >= untilMs) throw error;
         await clock.sleep(pauseMs);
       }
     }
@@ -126,8 +126,8 @@ export class JsonClient {
     };
     const [{ statusCode: code = 0, headers }, answer] = await readAnswer(() => open().end(text), limits);
     if (code >= 200 && code <= 299) return answer;
-    const isPassing = PASSING_CODES.has(code) || headers['retry-after'] !== undefined;
-    throw new (isPassing ? TransientError : Error)(`unexpected status ${code}`);
+    const isTransient = TRANSIENT_CODES.has(code) || headers['retry-after'] !== undefined;
+    throw new (isTransient ? TransientError : Error)(`unexpected status ${code}`);
   }
 
   close(): void {

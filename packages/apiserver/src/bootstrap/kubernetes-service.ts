@@ -1,3 +1,4 @@
+import { networkInterfaces } from 'node:os';
 import {
   Endpoints,
   EndpointSlice,
@@ -9,10 +10,11 @@ import {
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
 import { type Clock, errorMessage, type Logger, rfc3339, type Timer } from '@kubelab/component-base';
-import { ipFamilyOf } from '@kubelab/component-base/ip';
-import { ClaimTakenError, type Objects } from '../registry/objects.ts';
+import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { hasEnvelope } from '../cache/upstream-values.ts';
+import type { ApiServerFlags } from '../flags.ts';
 import { served } from '../registry/lookup.ts';
+import { ClaimTakenError, type Objects } from '../registry/objects.ts';
 import type { ServiceAllocator } from '../services/allocator.ts';
 import { prefixEnd, type Store } from '../store/store.ts';
 import type { Ensure } from './ensure.ts';
@@ -202,4 +204,18 @@ function groupByPort(alive: readonly string[]): Record<string, string[]> {
     (groups[place.slice(colon + 1)] ??= []).push(place.slice(0, colon));
   }
   return groups;
+}
+
+/** The configured address, or else the listen address, or else the first address that is not loopback. */
+export function advertiseAddress(flags: ApiServerFlags): string {
+  const configured = flags['advertise-address'];
+  if (configured !== undefined) return configured;
+  const [bound = ''] = splitList(flags['bind-address']);
+  if (bound !== '0.0.0.0' && bound !== '::') return bound;
+  const own = Object.values(networkInterfaces())
+    .flatMap((list) => list ?? [])
+    .filter(({ internal, family, scopeid }) => !internal && (family === 'IPv4' || scopeid === 0));
+  // The Service `kubernetes` uses the primary IP family, so its endpoint must too.
+  const wanted = ipFamilyOf(splitList(flags['service-cluster-ip-range'])[0] ?? '');
+  return (own.find(({ family }) => family === wanted) ?? own[0])?.address ?? '127.0.0.1';
 }

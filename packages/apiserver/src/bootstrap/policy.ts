@@ -2,11 +2,10 @@ import { type KubeObject, type PolicyRule, type RoleRef, semanticEqual, type Sub
 import { findResource, type ServedResource } from '@kubelab/api/server';
 import { must } from '@kubelab/component-base';
 import { bootstrapRoles, namespaceRoles } from '../authz/policy/roles.ts';
-import type { BootstrapRole } from '../authz/policy/rule.ts';
+import { type BootstrapRole, group } from '../authz/policy/rule.ts';
 import { RBAC_GROUP } from '../authz/rbac.ts';
 import { uncovered } from '../authz/rules.ts';
 import { GROUP_MASTERS } from '../core/user.ts';
-import { group } from '../authz/policy/subjects.ts';
 import { wanted, type Wanted } from './ensure.ts';
 
 const BOOTSTRAPPING_LABEL = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };

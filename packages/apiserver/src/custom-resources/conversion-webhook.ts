@@ -6,9 +6,9 @@ import {
   fieldErrorsMessage,
   type KubeObject,
 } from '@kubelab/api';
-import { validateAnnotations, validateLabels } from '@kubelab/api/server';
+import { isObject, validateAnnotations, validateLabels } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
-import { isRecord, type Json } from './schema.ts';
+import type { Json } from './schema.ts';
 
 /** Calls a conversion webhook and returns the parsed JSON. Each request gets its own uid. */
 export type CallWebhook = (config: WebhookConfig, review: (uid: string) => object) => Promise<unknown>;
@@ -56,17 +56,17 @@ export async function convertByWebhook(
 
 /** `uid` is undefined for v1beta1 reviews, whose responses need neither a version nor a uid. */
 function convertedObjectsOf(answer: unknown, uid: string | undefined): readonly unknown[] {
-  const { apiVersion, kind, response } = isRecord(answer) ? answer : {};
+  const { apiVersion, kind, response } = isObject(answer) ? answer : {};
   if (uid !== undefined && (apiVersion !== 'apiextensions.k8s.io/v1' || kind !== 'ConversionReview')) {
     const got = `${textOf(apiVersion)}, Kind=${textOf(kind)}`;
     throw new Error(
       `expected webhook response of apiextensions.k8s.io/v1, Kind=ConversionReview, got ${got}`,
     );
   }
-  if (!isRecord(response)) throw new Error('no response provided');
+  if (!isObject(response)) throw new Error('no response provided');
   if (uid !== undefined && response['uid'] !== uid)
     throw new Error(`expected response.uid="${uid}", got "${textOf(response['uid'])}"`);
-  const { status, message } = isRecord(response['result']) ? response['result'] : {};
+  const { status, message } = isObject(response['result']) ? response['result'] : {};
   if (status !== 'Success') {
     throw new Error(textOf(message) || `response.result.status was '${textOf(status)}', not 'Success'`);
   }
@@ -76,7 +76,7 @@ function convertedObjectsOf(answer: unknown, uid: string | undefined): readonly 
 
 /** A webhook may change labels, annotations and content. All other metadata stays, and the identity must be the same. */
 function restored(original: KubeObject, converted: unknown, apiVersion: string): KubeObject {
-  if (!isRecord(converted)) throw new Error(`Object 'Kind' is missing in '${JSON.stringify(converted)}'`);
+  if (!isObject(converted)) throw new Error(`Object 'Kind' is missing in '${JSON.stringify(converted)}'`);
   if (converted['apiVersion'] !== apiVersion) {
     const received = textOf(converted['apiVersion']);
     throw new Error(`invalid groupVersion (expected ${apiVersion}, received ${received})`);
@@ -84,7 +84,7 @@ function restored(original: KubeObject, converted: unknown, apiVersion: string):
   if (converted['kind'] !== original.kind)
     throw new Error(`invalid kind (expected ${original.kind}, received ${textOf(converted['kind'])})`);
   const metadata = converted['metadata'];
-  if (!isRecord(metadata)) throw new Error('missing metadata in converted object');
+  if (!isObject(metadata)) throw new Error('missing metadata in converted object');
   for (const [name, field] of [['name', 'name'], ['namespace', 'namespace'], ['UID', 'uid']] as const) {
     const [was, is] = [original.metadata[field] ?? '', textOf(metadata[field])];
     if (was !== is) throw new Error(`must have the same ${name}: ${was} != ${is}`);
@@ -112,7 +112,7 @@ function restored(original: KubeObject, converted: unknown, apiVersion: string):
 function textsOf(metadata: Json, field: 'labels' | 'annotations'): Record<string, string> | undefined {
   const values = metadata[field];
   if (values === undefined || values === null) return undefined;
-  if (!isRecord(values))
+  if (!isObject(values))
     throw new Error(`invalid metadata.${field} of type ${typeof values} in converted object`);
   for (const [key, value] of Object.entries(values)) {
     if (typeof value !== 'string')

@@ -7,13 +7,12 @@ import {
   pathSegmentErrors,
   required,
 } from '@kubelab/api';
-import { conform, validateAnnotations, validateLabels } from '@kubelab/api/server';
+import { conform, isObject, validateAnnotations, validateLabels } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import {
   childPath,
   indexPath,
   isEmbedded,
-  isRecord,
   itemsOf,
   type Json,
   keyPath,
@@ -27,7 +26,7 @@ export function* embeddedErrors(schema: Schema, value: unknown, path: string): G
     const items = itemsOf(schema);
     if (items === undefined) return;
     for (const [i, item] of value.entries()) yield* embeddedErrors(items, item, indexPath(path, i));
-  } else if (isRecord(value)) {
+  } else if (isObject(value)) {
     if (isEmbedded(schema)) yield* objectErrors(value, path);
     const values = valuesOf(schema);
     for (const [name, item] of Object.entries(value)) {
@@ -77,7 +76,7 @@ function metadataOf(
   at: string,
 ): { readonly read: ObjectMeta } | { readonly problem: FieldError } | undefined {
   if (metadata === undefined) return undefined;
-  if (!isRecord(metadata)) {
+  if (!isObject(metadata)) {
     const detail = `json: cannot unmarshal ${typeof metadata} into Go value of type v1.ObjectMeta`;
     return { problem: invalid(at, metadata, detail) };
   }

@@ -8,6 +8,7 @@ import {
   semanticEqual,
   type ValidationRule,
 } from '@kubelab/api';
+import { isObject } from '@kubelab/api/server';
 import {
   type CelType,
   type CelValue,
@@ -28,7 +29,6 @@ import {
   childPath,
   indexPath,
   isEmbedded,
-  isRecord,
   itemsOf,
   keyPath,
   propertyOf,
@@ -148,8 +148,8 @@ class Judge {
     if (Array.isArray(value)) {
       const before = correlatedItems(schema, old);
       for (const [i, item] of value.entries()) inner(itemsOf(schema), item, before(item), indexPath(path, i));
-    } else if (isRecord(value)) {
-      const before = isRecord(old) ? old : {};
+    } else if (isObject(value)) {
+      const before = isObject(old) ? old : {};
       for (const [name, item] of Object.entries(value)) {
         const property = propertyOf(schema, name);
         const at = property === undefined ? keyPath(path, name) : childPath(path, name);

@@ -1,20 +1,17 @@
 /** The OpenAPI schema of a custom resource, interpreted like upstream's structural schemas. */
 import type { JSONSchemaProps } from '@kubelab/api';
+import { isObject } from '@kubelab/api/server';
 
 export type Schema = JSONSchemaProps;
 export type Json = Record<string, unknown>;
 
-export function isRecord(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 export function itemsOf({ items }: Schema): Schema | undefined {
-  return isRecord(items) ? items : undefined;
+  return isObject(items) ? items : undefined;
 }
 
 /** The schema of a map's values. */
 export function valuesOf({ additionalProperties }: Schema): Schema | undefined {
-  return isRecord(additionalProperties) ? additionalProperties : undefined;
+  return isObject(additionalProperties) ? additionalProperties : undefined;
 }
 
 export function propertyOf(schema: Schema, name: string): Schema | undefined {

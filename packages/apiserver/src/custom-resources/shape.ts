@@ -1,11 +1,10 @@
 /** Converts a custom object to the form of its schema: removes unknown fields and checks the metadata. */
 import { ownValue } from '@kubelab/api';
-import { conform } from '@kubelab/api/server';
+import { conform, isObject } from '@kubelab/api/server';
 import {
   childPath,
   indexPath,
   isEmbedded,
-  isRecord,
   itemsOf,
   type Json,
   preservesUnknown,
@@ -41,7 +40,7 @@ function shapeObject(
     if (name === '__proto__') continue;
     const at = childPath(path, name);
     if (isResource && name === 'metadata') {
-      const metadata = isRecord(item) ? conform('ObjectMeta', item) : { object: {}, unknown: [] };
+      const metadata = isObject(item) ? conform('ObjectMeta', item) : { object: {}, unknown: [] };
       unknown.push(...metadata.unknown.map((text) => text.replace('"', `"${at}.`)));
       result[name] = metadata.object;
       continue;
@@ -65,7 +64,7 @@ function shapeValue(schema: Schema | undefined, value: unknown, path: string, un
       return structuredClone(value);
     return value.map((item, i) => shapeValue(items, item, indexPath(path, i), unknown));
   }
-  if (!isRecord(value)) return value;
+  if (!isObject(value)) return value;
   return shapeObject(schema, value, path, schema !== undefined && isEmbedded(schema), unknown);
 }
 
@@ -80,7 +79,7 @@ export function applySchemaDefaults(schema: Schema, value: unknown): void {
     }
     return;
   }
-  if (!isRecord(value)) return;
+  if (!isObject(value)) return;
   for (const [name, property] of Object.entries(schema.properties ?? {})) {
     if (property.default === undefined) {
       // A null that is neither allowed nor replaced by a default is removed.

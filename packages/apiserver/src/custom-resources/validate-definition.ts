@@ -19,11 +19,16 @@ import {
   withPaths,
 } from '@kubelab/api';
 import { type Errors, immutable, oneOf } from '@kubelab/api/server';
-import { caBundleProblem, clientConfigErrors } from '../admission/webhooks/client-config.ts';
+import {
+  caBundleProblem,
+  clientConfigErrors,
+  reviewVersionErrors,
+} from '../admission/webhooks/client-config.ts';
+import { REVIEW_VERSIONS } from '../admission/webhooks/review.ts';
 import { APPROVAL_ANNOTATION, approvalOf } from './approval.ts';
 import { isEstablished } from './conditions.ts';
-import type { Schema } from './schema.ts';
 import { schemaAt } from './schema-places.ts';
+import type { Schema } from './schema.ts';
 import { validateRules } from './validate-rules.ts';
 import { validateStructure } from './validate-structure.ts';
 
@@ -33,7 +38,6 @@ const SELECTABLE_FIELDS_MAX = 8;
 const WARNING_CHARACTERS_MAX = 256;
 const COLUMN_TYPES = ['boolean', 'date', 'integer', 'number', 'string'];
 const COLUMN_FORMATS = ['byte', 'date', 'date-time', 'double', 'float', 'int32', 'int64', 'password'];
-const REVIEW_VERSIONS = ['v1', 'v1beta1'];
 
 export function* validateDefinition(
   crd: CustomResourceDefinition,
@@ -270,10 +274,7 @@ function* conversionErrors(
     if (problem !== undefined) yield invalid(`${configField}.caBundle`, config.caBundle, problem);
   }
   if (versions.length === 0) return yield required(versionsField);
-  for (const [i, version] of versions.entries()) {
-    if (versions.indexOf(version) < i) yield invalid(`${versionsField}[${i}]`, version, 'duplicate version');
-    else for (const why of dns1035LabelErrors(version)) yield invalid(`${versionsField}[${i}]`, version, why);
-  }
+  yield* reviewVersionErrors(versions, versionsField);
   const accepted = old?.spec.conversion?.webhook?.conversionReviewVersions ?? [];
   const isKnown = (version: string): boolean => REVIEW_VERSIONS.includes(version);
   if (!versions.some(isKnown) && (accepted.length === 0 || accepted.some(isKnown)))

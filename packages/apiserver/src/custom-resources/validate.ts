@@ -4,19 +4,19 @@ import {
   type FieldError,
   invalid,
   notSupported,
+  ownValue,
   required,
   semanticEqual,
   tooMany,
   typeInvalid,
-  ownValue,
 } from '@kubelab/api';
+import { isObject } from '@kubelab/api/server';
 import { compilePattern } from '@kubelab/cel';
 import { formatError } from './formats.ts';
 import {
   childPath,
   indexPath,
   isIntOrString,
-  isRecord,
   itemsOf,
   type Json,
   keyPath,
@@ -68,7 +68,7 @@ function checkKeywords(schema: Schema, value: unknown, path: string, old: unknow
   if (typeof value === 'string') return checkText(schema, value, path);
   if (typeof value === 'number') return checkNumber(schema, value, path);
   if (Array.isArray(value)) return checkList(schema, value, path, old);
-  return isRecord(value) ? checkObject(schema, value, path, old) : [];
+  return isObject(value) ? checkObject(schema, value, path, old) : [];
 }
 
 function* checkText(schema: Schema, value: string, path: string): Generator<FieldError> {
@@ -162,7 +162,7 @@ function* checkObject(
         property,
         ownValue(value, name),
         childPath(path, name),
-        isRecord(old) ? ownValue(old, name) : undefined,
+        isObject(old) ? ownValue(old, name) : undefined,
       );
   }
 }
@@ -199,7 +199,7 @@ function keysOf(schema: Schema, item: unknown): string {
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   return JSON.stringify(
     keys.map((key) =>
-      isRecord(item) ? (item[key] ?? (items && propertyOf(items, key)?.default)) : undefined,
+      isObject(item) ? (item[key] ?? (items && propertyOf(items, key)?.default)) : undefined,
     ),
   );
 }
@@ -219,7 +219,7 @@ export function* duplicatesIn(schema: Schema, value: unknown, path: string): Gen
       }
       if (items !== undefined) yield* duplicatesIn(items, item, indexPath(path, i));
     }
-  } else if (isRecord(value)) {
+  } else if (isObject(value)) {
     for (const [name, item] of Object.entries(value)) {
       const property = propertyOf(schema, name);
       const values = valuesOf(schema);
@@ -232,6 +232,6 @@ export function* duplicatesIn(schema: Schema, value: unknown, path: string): Gen
 function shownKeys(schema: Schema, item: unknown): Json {
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   return Object.fromEntries(
-    keys.flatMap((key) => (isRecord(item) && item[key] !== undefined ? [[key, item[key]]] : [])),
+    keys.flatMap((key) => (isObject(item) && item[key] !== undefined ? [[key, item[key]]] : [])),
   );
 }

@@ -4,6 +4,7 @@ import type {
   PolicyRulesWithSubjects,
   ResourcePolicyRule,
 } from '@kubelab/api';
+import { hasOrAll } from '../authz/rules.ts';
 import type { RequestInfo } from '../core/request-info.ts';
 import { serviceAccountOf, type User } from '../core/user.ts';
 
@@ -34,7 +35,7 @@ function ruleMatches(rule: PolicyRulesWithSubjects, user: User, info: RequestInf
   if (info.isResource) return (rule.resourceRules ?? []).some((one) => resourceMatches(one, info));
   return (rule.nonResourceRules ?? []).some(
     ({ verbs, nonResourceURLs }) =>
-      has(verbs, info.verb) && nonResourceURLs.some((url) => pathMatches(url, info.path)),
+      hasOrAll(verbs, info.verb) && nonResourceURLs.some((url) => pathMatches(url, info.path)),
   );
 }
 
@@ -62,12 +63,9 @@ function resourceMatches(
   info: RequestInfo,
 ): boolean {
   const name = info.subresource === '' ? info.resource : `${info.resource}/${info.subresource}`;
-  if (!has(verbs, info.verb) || !has(apiGroups, info.group) || !has(resources, name)) return false;
-  return info.namespace === '' ? clusterScope === true : has(namespaces ?? [], info.namespace);
-}
-
-function has(list: readonly string[], value: string): boolean {
-  return list.includes('*') || list.includes(value);
+  if (!hasOrAll(verbs, info.verb) || !hasOrAll(apiGroups, info.group) || !hasOrAll(resources, name))
+    return false;
+  return info.namespace === '' ? clusterScope === true : hasOrAll(namespaces, info.namespace);
 }
 
 function pathMatches(pattern: string, path: string): boolean {

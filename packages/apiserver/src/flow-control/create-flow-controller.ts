@@ -1,7 +1,10 @@
+import { FlowSchema, PriorityLevelConfiguration, setCondition } from '@kubelab/api';
+import { rfc3339 } from '@kubelab/component-base';
 import type { Context } from '../context.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import type { Storage } from '../registry/create-storage.ts';
-import { markDangling } from './dangling.ts';
+import { type Lookup, served } from '../registry/lookup.ts';
+import type { Objects } from '../registry/objects.ts';
 import { FlowController } from './flow-controller.ts';
 
 export function createFlowController(context: Context<ApiServerFlags> & Storage): FlowController {
@@ -19,4 +22,30 @@ export function createFlowController(context: Context<ApiServerFlags> & Storage)
         log.debug('the status of flow schemas is not up to date', { err: error }),
       ),
   });
+}
+
+/** Reports in the status of each FlowSchema whether its priority level exists, which `kubectl get flowschemas` shows. */
+async function markDangling(objects: Objects, lookup: Lookup): Promise<void> {
+  const levels = new Set(lookup.list(PriorityLevelConfiguration).map(({ metadata }) => metadata.name));
+  for (const schema of lookup.list(FlowSchema)) {
+    const level = schema.spec?.priorityLevelConfiguration.name ?? '';
+    const isMissing = !levels.has(level);
+    const status = isMissing ? 'True' : 'False';
+    const known = (schema.status?.conditions ?? []).find(({ type }) => type === 'Dangling');
+    if (known?.status === status) continue;
+    const object = `the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;
+    const message = `This FlowSchema references ${object} ${isMissing ? 'but there is no such object' : 'and it exists'}`;
+    const condition = { type: 'Dangling', status, reason: isMissing ? 'NotFound' : 'Found', message };
+    await objects.update(served(FlowSchema), schema.metadata.name, (current) => {
+      if (current === undefined) return { type: 'none' };
+      const changed = current.copy() as FlowSchema;
+      const conditions = (changed.status?.conditions ?? []).map((one) => ({
+        ...one,
+        type: one.type ?? '',
+        status: one.status ?? '',
+      }));
+      changed.status = { conditions: setCondition(conditions, condition, rfc3339(objects.clock.now())) };
+      return { type: 'put', object: changed };
+    });
+  }
 }

@@ -7,8 +7,7 @@ import { backendOf } from '../proxy/backend.ts';
 import { forwardUpgrade } from '../proxy/forward.ts';
 import type { Call } from '../registry/call.ts';
 import type { ApiServer } from '../server.ts';
-import { isLog, logOverWebSocket } from './websocket-log.ts';
-import { isWatch, watchOverWebSocket } from './websocket-watch.ts';
+import { isLog, isWatch, logOverWebSocket, watchOverWebSocket } from './websocket.ts';
 
 const UPGRADED = new Set(['exec', 'attach', 'portforward']);
 

@@ -9,9 +9,8 @@ import type { Storage } from '../registry/create-storage.ts';
 import { jsonBody, textBody } from '../respond/body.ts';
 import { discoveryRoutes } from './discovery.ts';
 import type { NonResourceRoute } from './handler.ts';
-import { healthRoutes } from './health.ts';
 import { healthChecks, type ServerState } from './health-checks.ts';
-import { issuerRoutes } from './issuer.ts';
+import { healthRoutes } from './health.ts';
 import { openapiRoutes } from './openapi.ts';
 import { versionRoute } from './version.ts';
 import { flagzRoute, statuszRoute } from './zpages.ts';
@@ -66,4 +65,29 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
   }
   const paths = [...new Set(routes.map(({ path }) => path))].toSorted();
   return [...routes, ...flowControlRoutes(limiter), { path: '/', handle: () => jsonBody(200, { paths }) }];
+}
+
+/** The documents with which others can verify service account tokens (OpenID discovery). */
+function issuerRoutes(
+  tokens: ServiceAccountTokens,
+  issuer: string,
+  jwksUri: () => string,
+): NonResourceRoute[] {
+  return [
+    {
+      path: '/.well-known/openid-configuration',
+      handle: () =>
+        jsonBody(200, {
+          issuer,
+          jwks_uri: jwksUri(),
+          response_types_supported: ['id_token'],
+          subject_types_supported: ['public'],
+          id_token_signing_alg_values_supported: tokens.algorithms,
+        }),
+    },
+    {
+      path: '/openid/v1/jwks',
+      handle: async () => jsonBody(200, await tokens.jwks(), { contentType: 'application/jwk-set+json' }),
+    },
+  ];
 }

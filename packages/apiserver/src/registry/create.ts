@@ -5,6 +5,7 @@ import {
   type ServedResource,
   trackCreate,
   validate,
+  warningsFor,
 } from '@kubelab/api/server';
 import { type Random, randomSuffix, rfc3339 } from '@kubelab/component-base';
 import type { Attributes } from '../admission/plugin.ts';
@@ -16,7 +17,6 @@ import type { Call } from './call.ts';
 import { AmendmentConflictError, ClaimTakenError, type RelatedKeys, withAmendments } from './objects.ts';
 import { takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
 import type { Registry } from './registry.ts';
-import { addWarnings } from './warnings.ts';
 
 const GENERATED_BASE_MAX = 58;
 const GENERATE_ATTEMPTS = 8;
@@ -261,4 +261,15 @@ function giveIdentity({ objects }: Registry, { metadata }: KubeObject): void {
 
 function generateName(base: string, random: Random): string {
   return base.slice(0, GENERATED_BASE_MAX) + randomSuffix(random);
+}
+
+/** Adds the warnings about a valid object to the response: those of Kubernetes, then those about fields that kubelab does not implement. */
+export function addWarnings(
+  { resource, subresource, warnings }: Call,
+  { gaps }: Registry,
+  object: KubeObject,
+  old: KubeObject | undefined,
+): void {
+  if (subresource === undefined) for (const text of warningsFor(resource, object, old)) warnings.add(text);
+  if (subresource?.name !== 'status') for (const text of gaps.of(resource, object, old)) warnings.add(text);
 }

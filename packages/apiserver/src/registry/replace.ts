@@ -12,19 +12,18 @@ import type { Outcome } from '../core/messages.ts';
 import { withAllocation } from './allocator.ts';
 import { isDryRun } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
-import { attributesOf, refuseInvalid } from './create.ts';
+import { addWarnings, attributesOf, refuseInvalid } from './create.ts';
 import { refuseDeletionMarks } from './identity.ts';
 import {
   type Change,
   ClaimTakenError,
-  type RelatedKeys,
   isOutdated,
+  type RelatedKeys,
   settled,
   withAmendments,
 } from './objects.ts';
 import { ownersAfterUpdate, takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
 import type { Registry } from './registry.ts';
-import { addWarnings } from './warnings.ts';
 
 /** `applied`: the new object already contains its managed fields. */
 type Tracking = 'updated' | 'applied';

@@ -1,11 +1,10 @@
 import { errors, type KubeObject } from '@kubelab/api';
 import type { CacheEntry } from '../cache/entry.ts';
+import { bodyOfParts, type LargeBody } from '../core/large-body.ts';
 import type { Negotiated } from '../core/media-type.ts';
 import type { ApiResponse, ListMeta, Outcome } from '../core/messages.ts';
 import { body, jsonBody } from './body.ts';
-import { bodyOfParts, type LargeBody } from '../core/large-body.ts';
-import { metadataList, partialMetadata } from './partial-metadata.ts';
-import { includeObjectOf, type Projection } from './projection.ts';
+import { includeObjectOf, metadataList, partialMetadata, type Projection } from './projection.ts';
 import { asProtobuf, protobufEntry, protobufList } from './protobuf.ts';
 import { watchEncoder } from './watch-encoder.ts';
 

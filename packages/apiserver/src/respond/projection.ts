@@ -1,6 +1,7 @@
-import { errors } from '@kubelab/api';
+import { errors, type KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import type { Negotiated } from '../core/media-type.ts';
+import type { ListMeta } from '../core/messages.ts';
 
 /** The format of the response that a client accepts. */
 export interface Projection {
@@ -15,4 +16,18 @@ export function includeObjectOf(query: URLSearchParams): 'Metadata' | 'Object' |
   const text = query.get('includeObject') || 'Metadata';
   if (text === 'Metadata' || text === 'Object' || text === 'None') return text;
   throw errors.badRequest(`unrecognized includeObject value: ${JSON.stringify(text.slice(0, 40))}`);
+}
+
+/** An object without its spec and status, for clients that only need the metadata. */
+export function partialMetadata(object: KubeObject, version: string): object {
+  return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}`, metadata: object.metadata };
+}
+
+export function metadataList(objects: readonly KubeObject[], meta: ListMeta, version: string): object {
+  return {
+    kind: 'PartialObjectMetadataList',
+    apiVersion: `meta.k8s.io/${version}`,
+    metadata: meta,
+    items: objects.map((object) => partialMetadata(object, version)),
+  };
 }

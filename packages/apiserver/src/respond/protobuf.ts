@@ -8,10 +8,9 @@ import {
   protobufOf,
 } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
-import { type LargeBody, bodyOfParts } from '../core/large-body.ts';
+import { bodyOfParts, type LargeBody } from '../core/large-body.ts';
 import type { BodyResponse, ListMeta } from '../core/messages.ts';
-import { partialMetadata } from './partial-metadata.ts';
-import type { Projection } from './projection.ts';
+import { partialMetadata, type Projection } from './projection.ts';
 
 export const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf';
 

@@ -2,8 +2,7 @@ import { encodeProtobuf, protobufBody, protobufOf, protobufWatchFrame } from '@k
 import { must } from '@kubelab/component-base';
 import type { OutEvent } from '../cache/watcher.ts';
 import type { WatchEncoder } from '../core/messages.ts';
-import { includeObjectOf, type Projection } from './projection.ts';
-import { partialMetadata } from './partial-metadata.ts';
+import { includeObjectOf, partialMetadata, type Projection } from './projection.ts';
 import { protobufEntry, typeOf } from './protobuf.ts';
 
 /** The annotation of the bookmark after the initial events. */

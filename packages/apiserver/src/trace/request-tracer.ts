@@ -1,5 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiError, KubeObject } from '@kubelab/api';
+import {
+  type ApiError,
+  type EndpointSlice,
+  getCondition,
+  type KubeObject,
+  type Pod,
+  type ReplicaSet,
+} from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { TRACE_HEADER, TRACE_LIMITS, type TraceStep } from '@kubelab/api/trace';
 import type { Clock } from '@kubelab/component-base';
@@ -7,7 +14,6 @@ import type { CacheEntry } from '../cache/entry.ts';
 import type { EventSource, OutEvent } from '../cache/watcher.ts';
 import type { ApiRequest } from '../core/messages.ts';
 import type { RequestInfo } from '../core/request-info.ts';
-import { stateSummary } from '../core/state-words.ts';
 import { textOf } from '../core/trace-note.ts';
 import type { User } from '../core/user.ts';
 import type { TraceRing } from './ring.ts';
@@ -173,4 +179,28 @@ function changeOf(verb: string, object: KubeObject | undefined, before: KubeObje
 
 function tenths(ms: number): number {
   return Math.round(ms * 10) / 10;
+}
+
+/** A short summary of an object's state after a write, to tell the steps of a trace apart. It contains no user-supplied text. */
+function stateSummary(
+  group: string,
+  resource: string,
+  subresource: string,
+  object: KubeObject,
+): string | undefined {
+  if (group === '' && resource === 'pods') {
+    if (subresource !== 'status') return undefined;
+    const { phase, conditions } = (object as Pod).status ?? {};
+    if (getCondition(conditions, 'PodScheduled')?.status === 'False') return 'no node fits';
+    return getCondition(conditions, 'Ready')?.status === 'True' ? `${phase}, ready` : phase;
+  }
+  if (group === 'discovery.k8s.io') {
+    const endpoints = (object as EndpointSlice).endpoints ?? [];
+    return `${endpoints.filter(({ conditions }) => conditions?.ready !== false).length} of ${endpoints.length} ready`;
+  }
+  if (group !== 'apps') return undefined;
+  const { spec, status } = object as Partial<ReplicaSet>;
+  if (spec?.replicas === undefined) return undefined;
+  if (subresource === 'status') return `${status?.readyReplicas ?? 0} of ${status?.replicas ?? 0} ready`;
+  return spec.replicas === 1 ? '1 replica' : `${spec.replicas} replicas`;
 }

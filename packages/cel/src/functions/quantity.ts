@@ -1,12 +1,11 @@
 import { isQuantity, parseQuantity } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base/errors';
 import { EvaluationError } from '../errors.ts';
-import { opaque } from '../types.ts';
+import { INT_MAX, INT_MIN, opaque } from '../types.ts';
 import { compareValues, Opaque } from '../values.ts';
 import { declare, declareMember, type Overload } from './declare.ts';
 
 const NANOS = 1_000_000_000n;
-const INT_MAX = (1n << 63n) - 1n;
 
 class Quantity extends Opaque {
   override readonly type = opaque('kubernetes.Quantity');
@@ -29,7 +28,7 @@ function parse(text: string): Quantity {
 }
 
 const isInteger = ({ nanos }: Quantity): boolean =>
-  nanos % NANOS === 0n && nanos / NANOS <= INT_MAX && nanos / NANOS >= -INT_MAX - 1n;
+  nanos % NANOS === 0n && nanos / NANOS <= INT_MAX && nanos / NANOS >= INT_MIN;
 
 function asInteger(quantity: Quantity): bigint {
   if (!isInteger(quantity)) throw new EvaluationError('cannot convert value to integer');

@@ -3,10 +3,12 @@ import {
   dateIn,
   formatDuration,
   formatTimestamp,
+  NANOS_PER_SECOND,
   parseDuration,
   parseTimestamp,
   timestampOf,
 } from '../time.ts';
+import { INT_MAX, INT_MIN, UINT_MAX } from '../types.ts';
 import {
   type CelMap,
   type CelValue,
@@ -18,18 +20,13 @@ import {
   showValue,
   sizeOf,
   type Timestamp,
-  TypeValue,
   typeOfValue,
+  TypeValue,
   Uint,
 } from '../values.ts';
 import { declare, declareMember, type Overload } from './declare.ts';
 import { includes } from './lists.ts';
 import { matches } from './regex.ts';
-
-const INT_MIN = -(1n << 63n);
-const INT_MAX = (1n << 63n) - 1n;
-const UINT_MAX = (1n << 64n) - 1n;
-const NANOS_PER_SECOND = 1_000_000_000n;
 
 function int(value: bigint): bigint {
   if (value < INT_MIN || value > INT_MAX) throw new EvaluationError('integer overflow');

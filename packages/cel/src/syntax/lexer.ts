@@ -1,4 +1,5 @@
-import { type Issue } from '../errors.ts';
+import type { Issue } from '../errors.ts';
+import { INT_MIN, UINT_MAX } from '../types.ts';
 import { Uint } from '../values.ts';
 import type { Literal } from './ast.ts';
 
@@ -27,8 +28,6 @@ const STRING_START = /([rRbB]{0,2})("""|'''|"|')/y;
 const IDENTIFIER = /[A-Za-z_]\w*/y;
 const QUOTED_IDENTIFIER = /`([A-Za-z0-9_.\-/ ]+)`/y;
 const OPERATOR = /&&|\|\||[<>=!]=|\[\?|\.\?|[-+*/%<>!?:.,()[\]{}]/y;
-const INT_MIN = -(1n << 63n);
-const UINT_MAX = (1n << 64n) - 1n;
 const RESERVED = new Set(
   'as break const continue else for function if import let loop package namespace return var void while'.split(
     ' ',

@@ -22,17 +22,15 @@ export const compiledValidation = oncePer((policy: ValidatingAdmissionPolicy): C
   const { spec } = policy;
   const scope = { hasParams: spec?.paramKind !== undefined, variables: spec?.variables ?? [] };
   const environment = environmentOf(scope);
-  // Expressions for messages and annotations cannot ask the authorizer.
-  const quiet = environmentOf({ ...scope, hasAuthorizer: true });
   return {
     ...common(environment, scope.hasParams, policy),
     validations: (spec?.validations ?? []).map(({ expression, messageExpression }) => ({
       program: environment.compile(expression),
-      message: messageExpression ? quiet.compile(messageExpression) : undefined,
+      message: messageExpression ? environment.compile(messageExpression) : undefined,
     })),
     annotations: (spec?.auditAnnotations ?? []).map(({ key, valueExpression }) => ({
       key,
-      program: quiet.compile(valueExpression),
+      program: environment.compile(valueExpression),
     })),
   };
 });

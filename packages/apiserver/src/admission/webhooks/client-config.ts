@@ -1,6 +1,7 @@
 /** Upstream's validation of `clientConfig`, for admission webhooks and conversion webhooks. */
 import { X509Certificate } from 'node:crypto';
 import {
+  dns1035LabelErrors,
   dns1123SubdomainErrors,
   type FieldError,
   invalid,
@@ -73,4 +74,11 @@ export function caBundleProblem(caBundle: string): string | undefined {
     return `${problem}${errorMessage(error)}`;
   }
   return undefined;
+}
+
+export function* reviewVersionErrors(versions: readonly string[], field: string): Generator<FieldError> {
+  for (const [i, version] of versions.entries()) {
+    if (versions.indexOf(version) < i) yield invalid(`${field}[${i}]`, version, 'duplicate version');
+    else for (const why of dns1035LabelErrors(version)) yield invalid(`${field}[${i}]`, version, why);
+  }
 }

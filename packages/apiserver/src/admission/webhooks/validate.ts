@@ -1,6 +1,5 @@
 /** Upstream's validation of webhook configurations. */
 import {
-  dns1035LabelErrors,
   dns1123SubdomainErrors,
   duplicate,
   type FieldError,
@@ -11,7 +10,7 @@ import {
 import { optionalOneOf } from '@kubelab/api/server';
 import { environmentOf } from '../expressions.ts';
 import { conditionErrors, ruleErrors, selectorErrors } from '../policies/validate-matching.ts';
-import { clientConfigErrors } from './client-config.ts';
+import { clientConfigErrors, reviewVersionErrors } from './client-config.ts';
 import type { AnyWebhook } from './hook.ts';
 import { REVIEW_VERSIONS } from './review.ts';
 
@@ -60,10 +59,7 @@ function* versionErrors(versions: readonly string[], field: string): Generator<F
     yield required(field, `must specify one of ${known}`);
     return;
   }
-  for (const [i, version] of versions.entries()) {
-    if (versions.indexOf(version) < i) yield invalid(`${field}[${i}]`, version, 'duplicate version');
-    else for (const why of dns1035LabelErrors(version)) yield invalid(`${field}[${i}]`, version, why);
-  }
+  yield* reviewVersionErrors(versions, field);
   if (!versions.some((version) => REVIEW_VERSIONS.includes(version)))
     yield invalid(field, versions, `must include at least one of ${known}`);
 }

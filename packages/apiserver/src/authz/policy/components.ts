@@ -1,6 +1,5 @@
-import { allow, type BootstrapRole, events, READ, READ_UPDATE } from './rule.ts';
 import { NODE_RULES } from './node-rules.ts';
-import { group, serviceAccount, user } from './subjects.ts';
+import { allow, type BootstrapRole, events, group, READ, READ_UPDATE, serviceAccount, user } from './rule.ts';
 
 const leases = (name: string) => [
   allow('create').of('coordination.k8s.io', 'leases'),

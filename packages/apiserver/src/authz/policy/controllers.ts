@@ -1,6 +1,5 @@
 import type { PolicyRule } from '@kubelab/api';
-import { allow, type BootstrapRole, events, READ } from './rule.ts';
-import { serviceAccount, user } from './subjects.ts';
+import { allow, type BootstrapRole, events, READ, serviceAccount, user } from './rule.ts';
 
 /** Upstream's roles for these controllers do not allow recording events. */
 const WITHOUT_EVENTS: ReadonlySet<string> = new Set([

@@ -1,7 +1,6 @@
 import type { PolicyRule, Subject } from '@kubelab/api';
 import { bootstrapRoles, namespaceRoles } from './roles.ts';
-import { allow } from './rule.ts';
-import { group } from './subjects.ts';
+import { allow, group } from './rule.ts';
 
 export { uncovered } from '../rules.ts';
 

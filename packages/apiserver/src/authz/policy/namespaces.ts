@@ -1,5 +1,4 @@
-import { allow, type BootstrapNamespaceRole, READ } from './rule.ts';
-import { serviceAccount, user } from './subjects.ts';
+import { allow, type BootstrapNamespaceRole, READ, serviceAccount, user } from './rule.ts';
 
 /** Roles in the system's own namespaces. */
 export const namespaceRoles: readonly BootstrapNamespaceRole[] = [

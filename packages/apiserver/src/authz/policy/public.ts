@@ -1,5 +1,4 @@
-import { allow, type BootstrapRole } from './rule.ts';
-import { group, user } from './subjects.ts';
+import { allow, type BootstrapRole, group, user } from './rule.ts';
 
 /** Requests that all users may make: who am I, what may I do, what is served, is the server healthy. */
 export const publicRoles: readonly BootstrapRole[] = [

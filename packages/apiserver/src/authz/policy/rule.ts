@@ -43,3 +43,17 @@ export const events: PolicyRule = {
   apiGroups: ['', 'events.k8s.io'],
   resources: ['events'],
 };
+
+const RBAC_GROUP = 'rbac.authorization.k8s.io';
+
+export function user(name: string): Subject {
+  return { kind: 'User', apiGroup: RBAC_GROUP, name };
+}
+
+export function group(name: string): Subject {
+  return { kind: 'Group', apiGroup: RBAC_GROUP, name };
+}
+
+export function serviceAccount(namespace: string, name: string): Subject {
+  return { kind: 'ServiceAccount', namespace, name };
+}

@@ -1,13 +1,27 @@
 import type { Job, JobSpec } from '../../../generated/types.ts';
+import { isConditionTrue } from '../../../helpers/conditions.ts';
 import type { KindRules } from '../../../kind-rules.ts';
+import { formatLabelSelector } from '../../../selectors/labels.ts';
+import { humanDuration, timestampMs } from '../../shared/age.ts';
 import { defaultPodTemplate } from '../../shared/pod-template/defaults.ts';
 import { podWarnings } from '../../shared/pod-template/warnings.ts';
+import { containerCells, type TablePrinter, withNameAndAge } from '../../shared/table.ts';
 import { hostnameWarnings, onNewSpec } from '../../shared/warnings.ts';
 import { jobFields } from './fields.ts';
 import { generateJobSelector } from './selector.ts';
 import { validateJobStatus } from './status.ts';
-import { jobPrinter } from './table.ts';
 import { validateJob } from './validation.ts';
+
+const jobPrinter: TablePrinter<Job> = withNameAndAge(
+  ['Name', 'Status', 'Completions', 'Duration', 'Age', '|Containers', '|Images', '|Selector'],
+  (job, nowMs) => [
+    jobStatus(job),
+    completions(job),
+    duration(job, nowMs),
+    ...containerCells(job.spec.template?.spec),
+    formatLabelSelector(job.spec.selector),
+  ],
+);
 
 export const jobRules: KindRules<Job> = {
   needsSpec: true,
@@ -74,4 +88,25 @@ export function* jobWarnings(spec: JobSpec | undefined, path: string): Iterable<
     yield `${path}: ${when}, ${what}`;
   }
   yield* podWarnings(spec?.template, `${path}.template.`);
+}
+
+function jobStatus(job: Job): string {
+  const has = (type: string) => isConditionTrue(job.status?.conditions, type);
+  if (has('Complete')) return 'Complete';
+  if (has('Failed')) return 'Failed';
+  if (job.metadata.deletionTimestamp !== undefined) return 'Terminating';
+  return ['Suspended', 'FailureTarget', 'SuccessCriteriaMet'].find(has) ?? 'Running';
+}
+
+function completions({ spec, status }: Job): string {
+  const succeeded = status?.succeeded ?? 0;
+  if (spec.completions !== undefined) return `${succeeded}/${spec.completions}`;
+  const parallelism = spec.parallelism ?? 0;
+  return parallelism > 1 ? `${succeeded}/1 of ${parallelism}` : `${succeeded}/1`;
+}
+
+function duration({ status }: Job, nowMs: number): string {
+  const startMs = timestampMs(status?.startTime);
+  if (startMs === undefined) return '';
+  return humanDuration((timestampMs(status?.completionTime) ?? nowMs) - startMs);
 }

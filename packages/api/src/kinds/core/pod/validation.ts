@@ -3,7 +3,7 @@ import { forbidden, invalid, required } from '../../../field-errors.ts';
 import type { Container, Pod, PodSpec, Toleration } from '../../../generated/types.ts';
 import { isMirrorPod } from '../../../helpers/pods.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
-import { changedFields } from '../../shared/changed-fields.ts';
+import { isObject } from '../../../schema/values.ts';
 import { type Errors, isUserId, USER_ID_RANGE } from '../../shared/checks.ts';
 import { validateTolerations } from '../../shared/pod-template/affinity.ts';
 import {
@@ -154,4 +154,21 @@ function* validateEphemeralUpdate(pod: Pod, old: Pod): Errors {
       );
     }
   }
+}
+
+const SHOWN_MAX = 10;
+
+/** Paths of the innermost differences, at most ten. */
+function changedFields(value: unknown, old: unknown, path: string): string[] {
+  return [...differences(value, old, path)].slice(0, SHOWN_MAX);
+}
+
+function* differences(value: unknown, old: unknown, path: string): Iterable<string> {
+  if (semanticEqual(value, old)) return;
+  if (Array.isArray(value) && Array.isArray(old) && value.length === old.length) {
+    for (const [index, item] of value.entries()) yield* differences(item, old[index], `${path}[${index}]`);
+  } else if (isObject(value) && isObject(old)) {
+    const keys = new Set([...Object.keys(old), ...Object.keys(value)]);
+    for (const key of keys) yield* differences(value[key], old[key], `${path}.${key}`);
+  } else yield path;
 }

@@ -3,13 +3,25 @@ import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { dns1035LabelErrors, dns1123LabelErrors } from '../../../names.ts';
 import { cidrWarnings, ipWarnings } from '../../shared/addresses.ts';
+import { balancerAddresses } from '../../shared/load-balancer.ts';
+import { joined, labelsText, NONE, type TablePrinter, withNameAndAge } from '../../shared/table.ts';
 import { serviceFields } from './fields.ts';
 import { serviceQuota } from './quota.ts';
 import { isExternallyAccessible, prepareService, prepareServiceUpdate } from './strategy.ts';
-import { servicePrinter } from './table.ts';
 import { TOPOLOGY_HINTS, validateService, validateServiceStatus } from './validation.ts';
 
 const CLIENT_IP_SECONDS = 10_800;
+
+const servicePrinter: TablePrinter<Service> = withNameAndAge(
+  ['Name', 'Type', 'Cluster-IP', 'External-IP', 'Port(s)', 'Age', '|Selector'],
+  (service) => [
+    service.spec.type ?? '',
+    service.spec.clusterIPs?.[0] || service.spec.clusterIP || NONE,
+    externalIp(service),
+    joined(servicePorts(service)),
+    labelsText(service.spec.selector),
+  ],
+);
 
 /** The rules for ports are in `ports.ts`. Free addresses and node ports are chosen by the API server's `services/allocator.ts`. */
 export const serviceRules: KindRules<Service> = {
@@ -84,4 +96,19 @@ function* serviceWarnings({ metadata, spec }: Service): Iterable<string> {
     yield 'spec.externalName is ignored when spec.type is not "ExternalName"';
   if (spec.trafficDistribution === 'PreferClose')
     yield 'spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"';
+}
+
+function externalIp({ spec, status }: Service): string {
+  if (spec.type === 'ExternalName') return spec.externalName ?? '';
+  const external = spec.externalIPs ?? [];
+  if (spec.type !== 'LoadBalancer') return joined(external);
+  const all = [...balancerAddresses(status), ...external];
+  return all.length > 0 ? all.join(',') : '<pending>';
+}
+
+/** For example, `80/TCP` or `80:30080/TCP`. */
+function servicePorts({ spec }: Service): string[] {
+  return (spec.ports ?? []).map(({ port, nodePort, protocol }) => {
+    return nodePort ? `${port}:${nodePort}/${protocol}` : `${port}/${protocol}`;
+  });
 }

@@ -1,0 +1,94 @@
+/** Serves watches and container logs over WebSocket. */
+import type { IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { type ApiError, apiErrorFrom, type Status } from '@kubelab/api';
+import type { Clock } from '@kubelab/component-base';
+import type { WebSocket } from 'ws';
+import { BEARER_PROTOCOL } from '../authn/bearer.ts';
+import { wholeBody } from '../core/large-body.ts';
+import type { ApiRequest, ApiResponse } from '../core/messages.ts';
+import { requestInfo } from '../core/request-info.ts';
+import type { Pipeline } from '../pipeline.ts';
+import { pumpWatch } from '../respond/pump-watch.ts';
+
+/** A WebSocket request that has not been accepted or rejected yet. */
+export interface Upgraded {
+  readonly raw: IncomingMessage;
+  readonly socket: Duplex;
+  readonly head: Buffer;
+}
+
+/** Clients of watches and logs have nothing to send. */
+const MESSAGE_BYTES_MAX = 64 * 1024;
+
+async function acceptWebSocket({ raw, socket, head }: Upgraded): Promise<WebSocket> {
+  const { WebSocketServer } = await import('ws');
+  const server = new WebSocketServer({
+    noServer: true,
+    maxPayload: MESSAGE_BYTES_MAX,
+    // Browsers require one of the protocols that they offered. One that contains a token must not be sent back.
+    handleProtocols: (offered) => [...offered].find((name) => !name.startsWith(BEARER_PROTOCOL)) ?? false,
+  });
+  return new Promise((resolve) => server.handleUpgrade(raw, socket, head, resolve));
+}
+
+/** Extracts the error from a response that should have been a stream. */
+function errorOf(response: ApiResponse): ApiError {
+  const status =
+    response.kind === 'body' ? (JSON.parse(Buffer.from(wholeBody(response.body)).toString()) as Status) : {};
+  return apiErrorFrom(status);
+}
+
+/** If more than this is buffered for a slow client, no more events are read. The watch's own buffer limit then ends it. */
+const WAITING_BYTES_MAX = 1024 * 1024;
+const POLL_MS = 20;
+
+export function isWatch({ method, path, query }: ApiRequest): boolean {
+  return requestInfo(method, path, query).verb === 'watch';
+}
+
+/** Sends a watch to clients that can only read streams over WebSocket, such as browsers: one message for each event. */
+export async function watchOverWebSocket(
+  request: ApiRequest,
+  connection: Upgraded,
+  { pipeline, clock }: { readonly pipeline: Pipeline; readonly clock: Clock },
+): Promise<void> {
+  const response = await pipeline.handle(request);
+  if (response.kind !== 'watch') throw errorOf(response);
+  const client = await acceptWebSocket(connection);
+  const gone = new AbortController();
+  client.once('close', () => gone.abort(new Error('the client is gone')));
+  client.on('error', () => client.terminate());
+  await pumpWatch(response, { clock, signal: gone.signal }, async (batch) => {
+    for (const event of batch) client.send(response.encoder.frame(event), { binary: false });
+    while (client.bufferedAmount > WAITING_BYTES_MAX && !gone.signal.aborted) await clock.sleep(POLL_MS);
+  });
+  client.close();
+}
+
+const BASE64_PROTOCOL = 'base64.binary.k8s.io';
+
+export function isLog({ method, path, query }: ApiRequest): boolean {
+  return requestInfo(method, path, query).subresource === 'log';
+}
+
+/** Sends a container's log to clients that can only read streams over WebSocket, as binary messages or in base64. */
+export async function logOverWebSocket(
+  request: ApiRequest,
+  connection: Upgraded,
+  pipeline: Pipeline,
+): Promise<void> {
+  const response: ApiResponse = await pipeline.handle(request);
+  if (response.kind !== 'stream') throw errorOf(response);
+  const client = await acceptWebSocket(connection);
+  client.on('error', () => client.terminate());
+  for await (const chunk of response.body) {
+    const piece = Buffer.from(chunk);
+    const message = client.protocol === BASE64_PROTOCOL ? piece.toString('base64') : piece;
+    const sent = new Promise((resolve) => client.send(message, resolve));
+    // Waits for a slow reader.
+    if (client.bufferedAmount > WAITING_BYTES_MAX) await sent;
+    if (client.readyState !== client.OPEN) return;
+  }
+  client.close();
+}
