@@ -163,7 +163,6 @@ const retryAfter = (seconds?: number) => (seconds === undefined ? undefined : { 
 const STALE_OBJECT =
   'the object has been modified; please apply your changes to the latest version and try again';
 
-/** One function for each kind of error. */
 export const errors = {
   notFound(rt: NamedResource, name: string): ApiError {
     const message = `${qualifiedResource(rt)} "${name}" not found`;

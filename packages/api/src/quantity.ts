@@ -75,7 +75,6 @@ function parseText(text: string): ParsedQuantity {
   return { nanos: sign === '-' ? -nanos : nanos, format };
 }
 
-/** True when the text is a quantity. */
 export function isQuantity(value: unknown): value is string | number {
   if (typeof value !== 'string' && typeof value !== 'number') return false;
   try {

@@ -18,7 +18,6 @@ export const COST_OF_MATCH_CONDITIONS_MAX = 2_500_000;
 export interface EnvironmentOptions {
   /** The variables that expressions may use, with their types. */
   readonly variables: Readonly<Record<string, CelType>>;
-  /** Additional functions. */
   readonly functions?: readonly Overload[];
   /** Returns the type that a literal such as `Object.spec{…}` names. */
   readonly structType?: (name: string) => CelType | undefined;
@@ -59,7 +58,6 @@ export class Environment {
   }
 }
 
-/** An expression that was compiled and checked. */
 export class Program {
   readonly source: string;
   readonly type: CelType;

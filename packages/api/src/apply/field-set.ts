@@ -25,7 +25,6 @@ export function isEmpty(set: FieldSet): boolean {
   return true;
 }
 
-/** All paths of the set in order. */
 export function pathsOf(set: FieldSet): string[][] {
   return set.isMember ? [[], ...pathsBelow(set, [])] : pathsBelow(set, []);
 }

@@ -28,7 +28,6 @@ export function hasProtobuf(name: string): boolean {
   return Object.hasOwn(table, name);
 }
 
-/** Returns undefined if there is no such message. */
 export function protobufMessage(name: string): ProtobufMessage | undefined {
   const known = built.get(name);
   if (known !== undefined || !hasProtobuf(name)) return known;

@@ -19,7 +19,6 @@ const NESTING_MAX = 100;
 export interface Envelope {
   readonly apiVersion: string;
   readonly kind: string;
-  /** The encoded object. */
   readonly raw: Uint8Array;
 }
 

@@ -11,7 +11,6 @@ interface Owner {
   readonly metadata: { readonly name: string; readonly uid: string };
 }
 
-/** The owner that controls the object; undefined if there is none. */
 export function controllerOf<R extends { readonly controller?: boolean | undefined }>(object: {
   readonly metadata: { readonly ownerReferences?: readonly R[] | undefined };
 }): R | undefined {

@@ -1,4 +1,3 @@
-/** Finds the rules of a resource. */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import * as kinds from '../generated/kinds.ts';
 import type { KindRules, WithRules } from '../kind-rules.ts';

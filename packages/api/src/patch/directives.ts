@@ -1,4 +1,3 @@
-/** Handles the directives in strategic merge patches. */
 
 import { isObject } from '../schema/index.ts';
 

@@ -122,7 +122,6 @@ export function definitionNameFor(apiVersion: string, kind: string): string | un
   return byType.get(`${apiVersion} ${kind}`);
 }
 
-/** The names of all definitions. */
 export function definitionNames(): string[] {
   return [...table.keys()];
 }

@@ -22,7 +22,6 @@ interface StrategyResource extends NamedResource, WithRules {
 
 type WithStatus = KubeObject & { status?: unknown };
 
-/** Sets the defaults of `object` in place. */
 export function applyDefaults(rt: NamedResource & WithRules, object: KubeObject): void {
   rulesOf(rt).applyDefaults?.(object);
 }

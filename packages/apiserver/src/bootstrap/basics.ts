@@ -7,7 +7,6 @@ import type { ApiServerFlags } from '../flags.ts';
 import { defaultFlowSchemas, defaultPriorityLevels } from '../flow-control/defaults.ts';
 import { wanted, type Wanted } from './ensure.ts';
 
-/** Namespaces that always exist. */
 export const SYSTEM_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease'] as const;
 
 const PRIORITY_CLASSES = [

@@ -1,4 +1,3 @@
-/** Converts objects between the versions of a custom resource. */
 import { type CustomResourceDefinition, groupVersion, type KubeObject } from '@kubelab/api';
 import type { VersionConversion } from '@kubelab/api/server';
 import { type CallWebhook, convertByWebhook } from './conversion-webhook.ts';

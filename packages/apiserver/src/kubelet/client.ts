@@ -19,7 +19,6 @@ export interface Refusal {
   readonly refused: { readonly code: number; readonly contentType: string; readonly text: string };
 }
 
-/** An upgraded connection. */
 export interface Upgraded {
   readonly response: IncomingMessage;
   readonly socket: Duplex;

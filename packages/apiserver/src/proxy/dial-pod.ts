@@ -6,7 +6,6 @@ import { kubeletOf } from '../kubelet/locate.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { dialMember } from './dial-address.ts';
 
-/** Connects to a port of a pod. */
 export type DialPod = (pod: DeepReadonly<Pod>, port: number, signal: AbortSignal) => Promise<Duplex>;
 
 /**

@@ -4,7 +4,6 @@ import type { GatedRules } from '../versions/gated-rules.ts';
 import type { Allocator } from './allocator.ts';
 import type { Objects } from './objects.ts';
 
-/** The dependencies of the verbs for stored resources. */
 export interface Registry {
   readonly objects: Objects;
   /** The effects of feature gates on writes. */

@@ -27,7 +27,6 @@ export function jsonBody(
   return body(code, options.contentType ?? 'application/json', Buffer.from(text), options.warnings);
 }
 
-/** The response for an error. */
 export function errorBody(error: ApiError, warnings: readonly string[] = []): BodyResponse {
   const response = jsonBody(error.code, error.status, { warnings });
   const retryAfter = error.retryAfterSeconds;

@@ -3,7 +3,6 @@ import type { ServedResource } from '@kubelab/api/server';
 import type { Negotiated } from '../core/media-type.ts';
 import type { ListMeta } from '../core/messages.ts';
 
-/** The format of the response that a client accepts. */
 export interface Projection {
   readonly output: Negotiated;
   readonly resource: ServedResource;

@@ -9,7 +9,6 @@ export interface ServicePort {
   readonly port: number;
 }
 
-/** Opens a connection to a port of a Service. */
 export type DialService = (service: ServicePort, signal: AbortSignal) => Promise<Duplex>;
 
 const DIAL_TIMEOUT_MS = 10_000;

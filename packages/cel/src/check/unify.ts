@@ -13,7 +13,6 @@ export class Bindings {
     return new Bindings(this.#bound);
   }
 
-  /** Creates a new type parameter. */
   static newParameter(): CelType {
     Bindings.#fresh = (Bindings.#fresh + 1) % Number.MAX_SAFE_INTEGER;
     return param(`_var${Bindings.#fresh}`);

@@ -87,7 +87,6 @@ export function qualifiedName(field: string, value: string | undefined): Errors 
   return because(field, value ?? '', qualifiedNameErrors(value ?? ''));
 }
 
-/** A port as a number or a name. */
 export function portNumberOrName(field: string, port: number | string | undefined): Errors {
   return typeof port === 'string' ? because(field, port, portNameErrors(port)) : portNumber(field, port);
 }

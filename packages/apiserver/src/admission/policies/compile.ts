@@ -3,7 +3,6 @@ import { type CelType, DYN, type Environment, type Program, STRING, structOf } f
 import { oncePer } from '@kubelab/component-base';
 import { compileAll, type CompiledVariables, environmentOf } from '../expressions.ts';
 
-/** A compiled policy. */
 export interface CompiledValidation {
   readonly conditions: readonly { readonly name: string; readonly program: Program }[];
   readonly variables: readonly CompiledVariables[];

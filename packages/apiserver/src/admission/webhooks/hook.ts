@@ -10,7 +10,6 @@ import { errorMessage, oncePer } from '@kubelab/component-base';
 export type AnyWebhook = (MutatingWebhook | ValidatingWebhook) &
   Partial<Pick<MutatingWebhook, 'reinvocationPolicy'>>;
 
-/** A single webhook of a configuration. */
 export interface Hook {
   readonly configuration: string;
   readonly webhook: AnyWebhook;

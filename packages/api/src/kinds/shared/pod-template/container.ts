@@ -27,7 +27,6 @@ import { validateClaimUse } from './resource-claims.ts';
 import { validateContainerRestartPolicy, validateResizePolicy } from './restart-policy.ts';
 import { validateSecurityContext } from './security-context.ts';
 
-/** The information about the pod that the checks of its containers need. */
 export interface PodContext {
   readonly volumes: ReadonlyMap<string, Volume>;
   readonly graceSeconds: number | undefined;

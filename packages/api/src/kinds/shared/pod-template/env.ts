@@ -1,4 +1,3 @@
-/** Validates environment variables and the sources of their values. */
 import { invalid, notSupported, required, withPaths } from '../../../field-errors.ts';
 import type {
   EnvFromSource,

@@ -1,4 +1,3 @@
-/** Validates paths of files inside a directory. */
 import { invalid } from '../../../field-errors.ts';
 import { type Errors, NONE } from '../checks.ts';
 
