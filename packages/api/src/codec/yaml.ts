@@ -11,7 +11,7 @@ import { NESTING_MAX, type Parsed } from './json.ts';
 /** Protects against documents that become huge when their aliases are expanded. */
 const ALIASES_MAX = 100;
 
-/** Process-wide, because it only caches a loaded module. */
+/** Shared by the whole process, because it only caches a loaded module. */
 let library: typeof Yaml | undefined;
 
 /** Loaded with the first YAML body, because most servers never get one. */

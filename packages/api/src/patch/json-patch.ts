@@ -9,7 +9,7 @@ const OPERATIONS_MAX = 10_000;
 /** Each `copy` operation can double the size of a document, so the copied bytes are limited, as in upstream. */
 const COPIED_BYTES_MAX = 3 * 1024 * 1024;
 
-/** Process-wide, because it only caches a loaded module. */
+/** Shared by the whole process, because it only caches a loaded module. */
 let library: typeof Rfc6902 | undefined;
 
 function rfc6902(): typeof Rfc6902 {

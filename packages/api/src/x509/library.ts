@@ -3,7 +3,7 @@ import type * as Library from '@peculiar/x509';
 import { errorMessage } from '@kubelab/component-base';
 import { DerReader, TAG } from './der.ts';
 
-/** Process-wide, because it only caches a loaded module. */
+/** Shared by the whole process, because it only caches a loaded module. */
 let library: typeof Library | undefined;
 
 /** Loads `@peculiar/x509` on first use, because that is slow and few labs need it. Validation is synchronous, so it uses `require`. */
