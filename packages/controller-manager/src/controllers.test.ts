@@ -10,7 +10,7 @@ import { startHarness } from './testing/harness.ts';
 
 const selected = (text: string) => selectControllers(text.split(',')).selected.map(({ name }) => name);
 
-test("--controllers takes upstream's present and earlier names, and those in the log", () => {
+test("--controllers accepts upstream's current and legacy names, and the names used in the log", () => {
   assert.deepEqual(selected('deployment,replicaset'), ['deployment-controller', 'replicaset-controller']);
   assert.equal(selected('*,bootstrapsigner,tokencleaner').length, controllers.length);
   assert.ok(!selected('*,-nodelifecycle').includes('node-lifecycle-controller'));
@@ -26,12 +26,12 @@ test("--controllers takes upstream's present and earlier names, and those in the
   assert.deepEqual(selected('persistentvolume-attach-detach-controller'), ['attachdetach-controller']);
 });
 
-test("a name of upstream's that kubelab leaves out is told apart from a wrong one", () => {
+test('an upstream controller that kubelab does not implement is distinguished from an unknown name', () => {
   const { unknown, leftOut } = selectControllers(['ttl', '-route', 'deplyoment', '-jbo']);
   assert.deepEqual({ unknown, leftOut }, { unknown: ['deplyoment', '-jbo'], leftOut: ['ttl'] });
 });
 
-test("a controller without its role on upstream's API server says so once, and tries rarely", async (t) => {
+test('a controller whose role is missing on an upstream API server logs this once and backs off', async (t) => {
   const warnings: string[] = [];
   const log = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
   const { client, pass, stop } = await startHarness(
@@ -52,5 +52,5 @@ test("a controller without its role on upstream's API server says so once, and t
   await pass(600_000);
   assert.equal(client.writes().length, 2);
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0] ?? '', /needs the ClusterRole system:controller:storage-class-installer/);
+  assert.match(warnings[0] ?? '', /needs kubelab's ClusterRole system:controller:storage-class-installer/);
 });

@@ -220,7 +220,7 @@ export const controllers: readonly Registration[] = [
     name: 'garbage-collector-controller',
     component: 'garbage-collector',
     account: 'generic-garbage-collector',
-    // Its lists and watches are a third of the requests of a lab's start, and nothing that starts waits for them.
+    // Discovery is delayed because its lists and watches add many requests, and startup does not need them.
     make: (deps, { signal }) => garbageCollector(deps, { signal, firstDiscoveryMs: 1000 }),
   },
   {
@@ -232,12 +232,12 @@ export const controllers: readonly Registration[] = [
   ...PARTS.flat(),
 ];
 
-/** The controller with this name, or with another spelling of it. */
+/** Finds a controller by its name or an alternative spelling of it. */
 export function controllerNamed(name: string): Registration | undefined {
   return controllers.find((each) => controllerKey(each.name) === controllerKey(name));
 }
 
-/** The controllers that `--controllers` selects, the names in it that are unknown, and those of upstream's that kubelab leaves out. */
+/** Resolves `--controllers` into the selected controllers, unknown names, and upstream controllers that kubelab lacks. */
 export function selectControllers(wanted: readonly string[]): {
   readonly selected: readonly Registration[];
   readonly unknown: readonly string[];

@@ -116,7 +116,7 @@ for (const [id, leaders] of [
   ['K1', 1],
   ['K4', 2],
 ] as const) {
-  test(`${id} after any edits and losses ${leaders} leader(s) bring everything to what is wanted, and then to rest`, async () => {
+  test(`${id} with ${leaders} leader(s), the cluster converges after random edits and failures, and then writes stop`, async () => {
     const step = fc.tuple(fc.constantFrom(...actions), fc.nat(1000));
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 15 }), fc.nat(), async (steps, seed) => {

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 
-/** Where kube-controller-manager has a flag, this is its name. */
+/** Flags that kube-controller-manager also has use the same names. */
 export const flagSpecs = {
   ...servingFlags(10257),
   ...delegationFlags,

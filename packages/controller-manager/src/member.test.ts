@@ -26,7 +26,7 @@ async function startWith(t: TestContext, replicas: number) {
   return { member, createCount: planned.promise };
 }
 
-test('two controller managers in one process work for their own clusters, and stop', async (t) => {
+test('two controller managers in one process each manage their own cluster, and stop cleanly', async (t) => {
   const both = await Promise.all([startWith(t, 1), startWith(t, 2)]);
   const counts = await Promise.all(both.map(({ createCount }) => createCount));
   for (const { member } of both) await member.stop();

@@ -43,7 +43,7 @@ async function start(context: Context): Promise<void> {
   const { flags, log, clock, random, onStop, fatal } = context;
   const runtime = { clock, random, log };
   const processStartMs = clock.now();
-  // 1. The files that flags name, and the choice of controllers.
+  // 1. Read the files that flags refer to, and select the controllers.
   const options = readOptions(flags);
   const { selected, unknown, leftOut } = selectControllers(flags.controllers);
   if (unknown.length > 0)
@@ -53,7 +53,7 @@ async function start(context: Context): Promise<void> {
       controllers: leftOut,
     });
 
-  // 2. The client of the process, which fills the caches.
+  // 2. Create the process's own client, which fills the caches.
   const servers = flags.master.length > 0 ? { servers: flags.master } : {};
   const config = await loadKubeconfig(flags.kubeconfig, { ...servers, userAgent: NAME });
   const client = createClient(config, runtime);
@@ -61,7 +61,7 @@ async function start(context: Context): Promise<void> {
   const closed = new AbortController();
   onStop(() => closed.abort());
 
-  // 3. Health and metrics, whether this instance leads or not.
+  // 3. Serve health and metrics, whether or not this instance is the leader.
   const controllers: Controller[] = [];
   const features = new FeatureGates(flags['feature-gates']);
   const stopServing = await serveSecurely({
@@ -80,13 +80,13 @@ async function start(context: Context): Promise<void> {
   });
   onStop(stopServing);
 
-  // 4. The clients with which controllers write, if each has a service account of its own.
+  // 4. Create a client for each controller, if they use their own service accounts.
   const accounts = flags['use-service-account-credentials']
     ? new ServiceAccountClients({ client, config, ...runtime })
     : undefined;
   onStop(() => accounts?.close());
 
-  // 5. The leader runs the controllers on shared caches. Losing the lease ends the member, so that no part of it goes on as a leader.
+  // 5. The leader runs the controllers on shared caches. Losing the lease is fatal, so that nothing keeps acting as the leader.
   const onStoppedLeading = () => fatal('leader election lost');
   whileLeading(context, { client, name: NAME, onStoppedLeading }, (signal) => {
     const informers = createInformerFactory(client, runtime, { optionalGroups: true });

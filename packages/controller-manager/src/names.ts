@@ -1,6 +1,6 @@
-/** The spellings of controllers' names: upstream's present ones, its earlier ones, and those in this process's log and metrics. */
+/** The spellings of controller names: upstream's current and legacy names, and those in this process's log and metrics. */
 
-/** Keys of names that differ in more than hyphens and the word "controller", each with the key of the name in `controllers.ts`. */
+/** Maps the keys of alternative names to the key of the name in `controllers.ts`. Hyphens and "controller" are already stripped. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['csrapproving', 'certificatesigningrequestapproving'],
   ['csrcleaner', 'certificatesigningrequestcleaner'],
@@ -15,7 +15,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['service', 'servicelb'],
 ]);
 
-/** Upstream's controllers that this process does not have. */
+/** Upstream controllers that kubelab does not implement. */
 const LEFT_OUT: readonly string[] = [
   'cloud-node-lifecycle-controller',
   'kube-apiserver-serving-clustertrustbundle-publisher-controller',
@@ -30,7 +30,7 @@ const LEFT_OUT: readonly string[] = [
   'validatingadmissionpolicy-status-controller',
 ];
 
-/** The same text for all names of one controller. */
+/** Normalizes a name, so that all spellings of one controller give the same key. */
 export function controllerKey(name: string): string {
   const key = name.replace(/-controller$/, '').replaceAll('-', '');
   return ALIASES.get(key) ?? key;

@@ -9,7 +9,7 @@ import { startLab } from '../../apiserver/src/testing/lab.ts';
 import { kubeconfigText } from '../../pki/src/kubeconfig.ts';
 import { playWorkloads, startManager } from './testing/own-accounts.ts';
 
-test("ROLE-1 with kubeadm's flags, every controller works as its own service account without a refusal", async () => {
+test("ROLE-1 with kubeadm's flags, every controller runs as its own service account and no request is forbidden", async () => {
   const lab = await startLab();
   const user = 'system:kube-controller-manager';
   const kubeconfig = join(lab.folder, 'controller-manager.conf');

@@ -1,10 +1,10 @@
-/** Some controllers do work for which upstream's roles have no rights. On upstream's API server they say so once, and then wait. */
+/** Some controllers need permissions that upstream's roles do not grant. On an upstream API server they log this once and back off. */
 import { isStatus } from '@kubelab/api';
 import type { ControllerSpec } from '@kubelab/client';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { controllerNamed } from './controllers.ts';
 
-/** A new API server writes its roles within this time. */
+/** A new API server creates its bootstrap roles within this time. */
 const BOOTSTRAP_MS = 30_000;
 const REFUSED_RETRY_MS = 300_000;
 
@@ -22,7 +22,7 @@ export function waitingForOwnRole(name: string, spec: ControllerSpec, clock: Clo
         if (!isStatus(error, 'Forbidden')) throw error;
         firstRefusalMs ??= clock.monotonic();
         if (clock.monotonic() - firstRefusalMs < BOOTSTRAP_MS) throw error;
-        const message = `This controller needs the ClusterRole ${role} of a lab and its binding. It tries again every five minutes.`;
+        const message = `This controller needs kubelab's ClusterRole ${role} and its binding. It retries every five minutes.`;
         if (!isTold) context.log.warn(message, { err: errorMessage(error) });
         isTold = true;
         return { requeueAfterMs: REFUSED_RETRY_MS };

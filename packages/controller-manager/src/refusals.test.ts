@@ -46,7 +46,7 @@ function allowPods(client: FakeKubeClient, count: number): void {
 }
 
 for (const room of [0, 2]) {
-  test(`a StatefulSet of 3 with room for ${room} pods counts those`, async (t) => {
+  test(`a StatefulSet of 3 with quota for ${room} pods reports the pods that exist`, async (t) => {
     const { client, clock, quiet, stop } = await startHarness((deps) => [statefulSetController(deps)], {
       prepare(fake) {
         allowPods(fake, room);
@@ -62,7 +62,7 @@ for (const room of [0, 2]) {
     assert.deepEqual([status?.replicas, status?.readyReplicas, status?.observedGeneration], [room, room, 1]);
   });
 
-  test(`a Job of 3 with room for ${room} pods never has more active ones`, async (t) => {
+  test(`a Job of 3 with quota for ${room} pods never reports more active pods`, async (t) => {
     const { client, pass, stop } = await startHarness((deps) => [jobController(deps)], {
       prepare(fake) {
         allowPods(fake, room);
@@ -79,7 +79,7 @@ for (const room of [0, 2]) {
   });
 }
 
-test('a CronJob whose next Job is refused still tells that the last one has ended, and keeps the time due', async (t) => {
+test('a CronJob whose next Job is rejected still records that the last one finished, and retries the scheduled time', async (t) => {
   const { client, clock, pass, stop } = await startHarness((deps) => [cronJobController(deps)], {
     prepare: (fake) =>
       fake.seed(CronJob, { metadata, spec: { schedule: '* * * * *', jobTemplate: { spec: pods } } }),
@@ -100,7 +100,7 @@ test('a CronJob whose next Job is refused still tells that the last one has ende
   });
 });
 
-test('a Deployment whose ReplicaSet may not be scaled still counts its pods', async (t) => {
+test('a Deployment still counts its pods when scaling its ReplicaSet is rejected', async (t) => {
   const { client, pass, stop } = await startHarness((deps) => [deploymentController(deps)], {
     prepare: (fake) => fake.seed(Deployment, { metadata, spec: { ...pods, replicas: 1 } }),
   });
@@ -109,7 +109,7 @@ test('a Deployment whose ReplicaSet may not be scaled still counts its pods', as
     client.find(Deployment, KEY)?.metadata.annotations?.['deployment.kubernetes.io/revision'],
     '1',
   );
-  // Any other write of the annotation would count as a generation.
+  // Any other write of the annotation would increment the generation.
   assert.ok(
     client
       .writes()
@@ -125,7 +125,7 @@ test('a Deployment whose ReplicaSet may not be scaled still counts its pods', as
   assert.equal(client.find(Deployment, KEY)?.status?.readyReplicas, 1);
 });
 
-test('a quota keeps the last count of what cannot be listed, and counts the rest', async (t) => {
+test('a quota keeps the last usage of a resource that cannot be listed, and counts the others', async (t) => {
   const over = new AbortController();
   const { client, pass, stop } = await startHarness((deps) => [resourceQuotaController(deps, over.signal)], {
     prepare(fake) {

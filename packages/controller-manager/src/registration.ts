@@ -22,14 +22,14 @@ export interface ControllerManagerOptions {
 export interface Registration {
   /** Upstream's name, as used in `--controllers`. */
   readonly name: string;
-  /** The `source.component` of its events, where that is not its name. */
+  /** The `source.component` of its events, if different from its name. */
   readonly component?: string;
   /**
-   * Its service account, where that is not its name. As in Kubernetes, the API server brings the role of that account:
+   * Its service account, if different from its name. As in Kubernetes, the API server creates the role of that account: see
    * `apiserver/src/authz/policy/controllers.ts`.
    */
   readonly account?: string;
-  /** The ClusterRole that it needs and that upstream's API server does not bring. */
+  /** A ClusterRole that it needs and that upstream's API server does not create. */
   readonly ownRole?: string;
   /** Returns undefined if the controller is not configured. */
   readonly make: (deps: ControllerDeps, options: ControllerManagerOptions) => ControllerSpec | undefined;

@@ -4,10 +4,10 @@ import { controllerNamed } from './controllers.ts';
 
 const NAMESPACE = 'kube-system';
 const TOKEN_SECONDS = 3600;
-/** A token is replaced after this part of its life. */
+/** A token is renewed after this fraction of its lifetime. */
 const RENEW_AFTER = 0.8;
 
-/** Undefined for the controller that writes tokens. It cannot wait for one, so it keeps the identity of the process, as upstream. */
+/** Undefined for the token controller, which cannot wait for a token and so uses the identity of the process, as upstream does. */
 export function accountOf(controller: string): string | undefined {
   return controller === 'serviceaccount-token-controller'
     ? undefined
@@ -15,14 +15,14 @@ export function accountOf(controller: string): string | undefined {
 }
 
 export interface ServiceAccountClientsDeps extends RuntimeDeps {
-  /** Of the process itself: makes the accounts and asks for their tokens. */
+  /** The process's own client, which creates the service accounts and requests their tokens. */
   readonly client: KubeClient;
   readonly config: ClientConfig;
 }
 
 /**
- * For `--use-service-account-credentials`: each controller writes as a service account that may do no more than its work needs.
- * ROLE-1: upstream's roles are enough for upstream's work.
+ * For `--use-service-account-credentials`: each controller writes as its own least-privilege service account. ROLE-1: upstream's
+ * roles are sufficient for every controller that upstream also has.
  */
 export class ServiceAccountClients {
   readonly #deps: ServiceAccountClientsDeps;
@@ -32,7 +32,7 @@ export class ServiceAccountClients {
     this.#deps = deps;
   }
 
-  /** Controllers with one role share a client. */
+  /** Controllers with the same service account share a client. */
   of(controller: string): KubeClient {
     const account = accountOf(controller);
     if (account === undefined) return this.#deps.client;
@@ -50,7 +50,7 @@ export class ServiceAccountClients {
     for (const client of this.#clients.values()) client.close({ isFinal: true });
   }
 
-  /** Asks for a token when one is needed and the last one is old. Requests at the same time wait for the same token. */
+  /** Returns a function that requests a new token when the last one is due for renewal. Concurrent calls share one request. */
   #tokens(account: string): () => Promise<string> {
     const { clock } = this.#deps;
     let last: { readonly token: Promise<string>; readonly renewAtMs: number } | undefined;
@@ -61,7 +61,7 @@ export class ServiceAccountClients {
       const mine = { token, renewAtMs };
       last = mine;
       token.catch(() => {
-        if (last === mine) last = undefined; // the next request asks again
+        if (last === mine) last = undefined; // The next call retries.
       });
       return token;
     };

@@ -4,7 +4,7 @@ import { DATA_START, RECORDING_HEAD } from '@kubelab/inspect/recording-file';
 import { build, type InlineConfig, type Rolldown } from 'vite';
 import { importMap, LIBRARIES_ORIGIN, LINKED_MODULES } from './linked-libraries.ts';
 
-/** What the live page and the page of a recording are both built with. */
+/** The Vite configuration that the live UI and the recording viewer share. */
 export const PAGE_CONFIG: InlineConfig = {
   root: import.meta.dirname,
   configFile: false,
@@ -13,7 +13,7 @@ export const PAGE_CONFIG: InlineConfig = {
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
 };
 
-/** The packages of which every recording has a copy. Their licences ask to go with it. */
+/** The packages that are bundled into every recording. Their licences must be included. */
 const PACKAGES = [
   'preact',
   'yaml',
@@ -21,16 +21,16 @@ const PACKAGES = [
   '@fontsource-variable/jetbrains-mono',
 ];
 
-/** Terminals, curves and lessons need a lab that runs, and their libraries are larger than all the rest. */
+/** Terminals, charts and lessons need a running lab, and their libraries are larger than everything else together. */
 const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane)/;
 
 /**
- * The page as one file, with its script, styles and fonts in it, and an empty place for a recording. With `linked` libraries it has only
- * kubelab's own code, and the browser's fonts.
+ * Builds the UI as one HTML file, with its script, styles and fonts inlined and a placeholder for the recording. With `linked`
+ * libraries it contains only kubelab's own code, and uses the browser's fonts.
  */
 export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): Promise<string> {
   const isLinked = libraries === 'linked';
-  // A file that is linked as an icon would not be inlined for the script either.
+  // Remove the icon link, because Vite would otherwise not inline that file in the script either.
   const handler = (html: string) =>
     html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
   const { output } = (await build({
@@ -53,7 +53,7 @@ export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): 
       .filter(({ fileName }) => fileName.endsWith(ending))
       .map((file) => (file.type === 'chunk' ? file.code : Buffer.from(file.source).toString()))
       .join('');
-  // Inside a script these can only be parts of strings and regular expressions, where the escape means the same.
+  // In a script these sequences can only occur in strings and regular expressions, where the escape is equivalent.
   const script = textOf('.js').replace(/<(?=\/script|!--)/gi, '\\x3c');
   const style = isLinked ? textOf('.css').replaceAll(/@font-face\{[^}]*\}/g, '') : textOf('.css');
   const hash = (text: string) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;

@@ -7,13 +7,13 @@ import { TEMPLATE_FILE } from '../src/server/recording-template.ts';
 import { buildTemplate, PAGE_CONFIG } from './build-template.ts';
 
 /**
- * Builds the page into `dist`. The new page is built in a folder beside it and then renamed, so that a running dashboard never serves half
- * of it.
+ * Builds the UI into `dist`. It is built in a temporary folder and then renamed, so that a running dashboard never serves a partial
+ * build.
  */
 const TARGET = resolve(import.meta.dirname, '../dist');
 const fresh = `${TARGET}.${process.pid}`;
 
-// The build runs at low priority, because the lab's members are more urgent and share the machine.
+// Build at low priority, because the lab's components share the machine and matter more.
 setPriority(constants.priority.PRIORITY_LOW);
 const stamp = sourcesHash();
 await mkdir(fresh, { recursive: true });
@@ -33,7 +33,7 @@ await rm(TARGET, { recursive: true, force: true });
 try {
   await rename(fresh, TARGET);
 } catch (error) {
-  // Another lab's dashboard has just built the same page.
+  // Another lab's dashboard has just built the same UI.
   if (!(error instanceof Error && 'code' in error && (error.code === 'ENOTEMPTY' || error.code === 'EEXIST')))
     throw error;
   await rm(fresh, { recursive: true, force: true });

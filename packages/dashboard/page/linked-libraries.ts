@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 
 /**
- * The sample recording is committed, and the repository holds no copy of others' code. So that one page loads its libraries from a public
- * mirror of npm's files, in the installed versions, and the browser checks each file against the hash of the installed one.
+ * The sample recording is committed, and the repository must not contain third-party code. So that file loads the installed versions
+ * of its libraries from a public npm CDN, and the browser verifies each against the hash of the installed file.
  */
 export const LIBRARIES_ORIGIN = 'https://cdn.jsdelivr.net';
 
-/** The file of each module that the page imports, below its package's folder. */
+/** The file of each module that the UI imports, below its package's folder. */
 const ENTRIES = {
   preact: 'dist/preact.mjs',
   'preact/hooks': 'hooks/dist/hooks.mjs',
@@ -20,7 +20,7 @@ const FURTHER_FILES = { yaml: 'browser/dist/**/*.js' };
 
 export const LINKED_MODULES = Object.keys(ENTRIES);
 
-/** The text of the page's import map. */
+/** The text of the UI's import map. */
 export function importMap(): string {
   const entries = Object.entries(ENTRIES).map(([module, path]) => ({ module, ...linkTo(module, path) }));
   const further = Object.entries(FURTHER_FILES).flatMap(([name, pattern]) =>

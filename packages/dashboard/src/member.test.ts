@@ -10,7 +10,7 @@ import { dashboard } from './member.ts';
 async function start(t: TestContext, lab: string) {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-dashboard-'));
   t.after(() => rm(folder, { recursive: true }));
-  // No API server is asked here, so any text does as a certificate or a key.
+  // This test calls no API server, so any text works as a certificate or key.
   const file = join(folder, 'pem');
   await writeFile(file, `the key of ${lab}`);
   const files = ['certificate-authority', 'client-certificate', 'client-key'].map(
@@ -35,7 +35,7 @@ async function start(t: TestContext, lab: string) {
   };
 }
 
-test('two dashboards in one process take only their own keys, and stop apart', async (t) => {
+test('two dashboards in one process accept only their own keys, and stop independently', async (t) => {
   const [a, b] = [await start(t, 'a'), await start(t, 'b')];
   assert.deepEqual([await a.status(a.pathWithKey), await b.status(a.pathWithKey)], [200, 403]);
   await a.running.stop();

@@ -45,10 +45,10 @@ const flags = {
   ...metricsPortFlags,
 } as const;
 
-/** The page's sources are only checked after this time, because a build would take CPU from the lab's start. */
+/** Delay the build, so that it does not compete for CPU with the lab's startup. */
 const BUILD_DELAY_MS = 5000;
 
-/** The dashboard, a member of the lab with an identity of its own. */
+/** The dashboard, which runs as a component of the lab with its own identity. */
 export const dashboard: ComponentOptions<typeof flags> = {
   name: 'dashboard',
   summary: "Serves the dashboard, a live view of the lab's nodes, pods, components and objects.",
@@ -77,7 +77,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
     const sockets = new Set<Socket>();
     server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
     await listen(server, { port: Number(port), host });
-    // Light labs come by the dozen and are rarely looked at, so their page is only built for its first visitor.
+    // Light labs are started in large numbers and rarely viewed, so their UI is only built on the first request.
     const buildTimer = hasOwnProcess ? clock.setTimer(BUILD_DELAY_MS, () => void build.state()) : undefined;
     onStop(() => {
       buildTimer?.cancel();
@@ -87,7 +87,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
     const pki = dirname(flags['certificate-authority']);
     const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
     await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
-      log.error('metrics are not served', { err }),
+      log.error('failed to serve metrics', { err }),
     );
     log.info('serving the dashboard', { listen: flags.listen });
     const start = flags['print-url'];

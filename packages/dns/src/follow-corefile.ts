@@ -4,7 +4,7 @@ import type { Logger } from '@kubelab/component-base';
 import { NO_COREFILE, parseCorefile } from './core/corefile.ts';
 import type { Upstream } from './upstream.ts';
 
-/** `kubectl edit configmap coredns -n kube-system` takes effect at once. The informers are separate, so that DNS answers without them. */
+/** Applies changes to the `coredns` ConfigMap at once. It has its own informers, so that DNS can answer before they have synced. */
 export function followCorefile(
   informers: InformerFactory,
   upstream: Upstream,
@@ -17,7 +17,7 @@ export function followCorefile(
   });
   const follow = ({ data }: DeepReadonly<ConfigMap>) => {
     const config = parseCorefile(data?.['Corefile'] ?? '');
-    for (const notice of config.notices) log.warn('a part of the Corefile has no effect', { notice });
+    for (const notice of config.notices) log.warn('ignoring an unsupported part of the Corefile', { notice });
     upstream.follow(config);
   };
   maps.addHandler({

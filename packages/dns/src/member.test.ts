@@ -20,7 +20,7 @@ async function startWith(t: TestContext, clusterIP: string) {
   return { member, ask: () => resolver.resolve4('web.default.svc.cluster.local') };
 }
 
-test('two DNS servers in one process answer for their own clusters, and stop one by one', async (t) => {
+test('two DNS servers in one process each answer for their own cluster, and stop independently', async (t) => {
   const [one, two] = [await startWith(t, '10.96.0.71'), await startWith(t, '10.96.0.72')];
   assert.deepEqual([await one.ask(), await two.ask()], [['10.96.0.71'], ['10.96.0.72']]);
   await one.member.stop();

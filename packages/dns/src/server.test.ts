@@ -84,7 +84,7 @@ suite('DNS server', () => {
     await assert.rejects(resolver.resolve6('web.default.svc.cluster.local'), { code: 'ENODATA' });
   });
 
-  test('an ExternalName comes with the addresses of its target', async () => {
+  test('an ExternalName answer includes the addresses of its target', async () => {
     assert.deepEqual(await resolver.resolve4('alias.default.svc.cluster.local'), ['10.96.0.7']);
   });
 
@@ -102,7 +102,7 @@ suite('DNS server', () => {
     questions: [{ type: 'A', name: `${name}.default.svc.cluster.local` }],
   });
 
-  test('ExternalNames that lead to themselves or to each other end in an answer without addresses', async () => {
+  test('ExternalNames that form a cycle get an answer without addresses', async () => {
     for (const name of ['self', 'ping']) {
       const answer = decode(await askByUdp(encode(questionFor(name))));
       assert.ok(
@@ -113,14 +113,14 @@ suite('DNS server', () => {
     assert.deepEqual(await resolver.resolve4('twice.default.svc.cluster.local'), ['10.96.0.7']);
   });
 
-  test('what fits a datagram of an answer that is too long is sent, marked as truncated', async () => {
+  test('an answer that is too long for a datagram is cut to fit and marked as truncated', async () => {
     const answer = decode(await askByUdp(encode(questionFor('big'))));
     assert.equal(answer.flag_tc, true);
     assert.ok((answer.answers?.length ?? 0) >= 25, `${answer.answers?.length} addresses`);
     assert.equal(answer.answers?.[20]?.name, 'big.default.svc.cluster.local');
   });
 
-  test('a query with EDNS is answered with EDNS, and gets as much as it can take', async () => {
+  test('an EDNS query gets an EDNS answer of up to its advertised size', async () => {
     const additionals: OptAnswer[] = [
       {
         type: 'OPT',
@@ -138,14 +138,14 @@ suite('DNS server', () => {
     assert.equal(answer.additionals?.at(-1)?.type, 'OPT');
   });
 
-  test('a question that cannot be read is refused as malformed', async () => {
+  test('an unparsable query gets FORMERR', async () => {
     const broken = encode(questionFor('web')).subarray(0, 20);
     const answer = decode(await askByUdp(broken));
     assert.equal(answer.id, 7);
     assert.equal((answer.flags ?? 0) & 0xf, 1);
   });
 
-  test('what does not fit a datagram is truncated there and whole over TCP', async () => {
+  test('a large answer is truncated over UDP and complete over TCP', async () => {
     const query = encode({
       type: 'query',
       id: 7,
@@ -172,7 +172,7 @@ suite('DNS server', () => {
     assert.equal(decode(Buffer.from(whole)).answers?.length, 100);
   });
 
-  test('garbage is passed over and the server lives', async () => {
+  test('the server ignores garbage and keeps running', async () => {
     const socket = createSocket('udp4');
     for (const bytes of ['', '\0', 'x'.repeat(600)]) socket.send(bytes, server.port, '127.0.0.1');
     await new Promise<void>((resolve) => socket.close(resolve));
@@ -180,7 +180,7 @@ suite('DNS server', () => {
   });
 });
 
-test('a DnsServer accepts a list of upstream servers, as at commit 944ecd7', async (t) => {
+test('a DnsServer accepts a plain list of upstream servers', async (t) => {
   const server = new DnsServer({
     address: '127.0.0.1',
     port: 0,

@@ -9,7 +9,7 @@ import { FrameReader, frame } from './frames.ts';
 import { Upstream } from './upstream.ts';
 
 export interface DnsServerOptions {
-  /** The address has to be specific, because a wildcard socket may send an answer from another address than the one that was asked. */
+  /** Must be a specific address, because a wildcard socket may reply from a different address than the one that was queried. */
   readonly address: string;
   readonly port: number;
   readonly view: ClusterView;
@@ -17,11 +17,11 @@ export interface DnsServerOptions {
   /** The resolver for names outside the cluster, or the addresses of its servers. */
   readonly upstream: Upstream | readonly string[];
   readonly log: Logger;
-  /** `A`, `SRV`, and what else was asked for. */
+  /** Called for each query with its record type, such as `A` or `SRV`. */
   onQuestion?(transport: 'udp' | 'tcp', type: string): void;
 }
 
-/** The greatest number of aliases that are followed for one question, as in CoreDNS. */
+/** The maximum number of aliases that are followed for one query, as in CoreDNS. */
 const ALIASES_MAX = 10;
 const HEADER_BYTES = 12;
 const TCP_IDLE_MS = 10_000;
@@ -80,7 +80,7 @@ export class DnsServer {
     });
   }
 
-  /** Returns undefined if the message is not a question. */
+  /** Returns undefined if the message is not a query. */
   async #answer(message: Uint8Array, transport: 'udp' | 'tcp'): Promise<Uint8Array | undefined> {
     const { log } = this.#options;
     let query: Packet;
@@ -96,7 +96,7 @@ export class DnsServer {
       const packet = await this.#resolve(query, message, transport);
       return packet instanceof Uint8Array ? packet : encodeAnswer(packet, query, transport);
     } catch (error) {
-      log.error('a question could not be answered', { err: errorMessage(error) });
+      log.error('failed to answer query', { err: errorMessage(error) });
       return encodeAnswer(serverFailure(query), query, transport);
     }
   }

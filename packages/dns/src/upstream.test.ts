@@ -9,7 +9,7 @@ import { decode, encode, type Packet } from 'dns-packet';
 import { parseCorefile } from './core/corefile.ts';
 import { Upstream, upstreamServers } from './upstream.ts';
 
-test("the servers for other names are those that answer within the node's own network namespace", async (t) => {
+test("only upstream servers that are reachable from the node's network namespace are used", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-dns-'));
   t.after(() => rm(folder, { recursive: true }));
   const file = async (name: string, text: string) => {
@@ -20,15 +20,15 @@ test("the servers for other names are those that answer within the node's own ne
   const resolved = await file('resolved', 'nameserver 192.0.2.1\nnameserver 192.0.2.2\n');
   const cases: readonly (readonly [string, string, readonly string[]])[] = [
     ["Docker's resolver within a container", 'nameserver 127.0.0.11\noptions ndots:0\n', ['127.0.0.11']],
-    ['a stub of systemd-resolved', 'nameserver 127.0.0.53\n', ['192.0.2.1', '192.0.2.2']],
-    ['an ordinary server beside a local one', 'nameserver 127.0.0.1\nnameserver 192.0.2.9\n', ['192.0.2.9']],
+    ['the systemd-resolved stub', 'nameserver 127.0.0.53\n', ['192.0.2.1', '192.0.2.2']],
+    ['a remote server and a loopback one', 'nameserver 127.0.0.1\nnameserver 192.0.2.9\n', ['192.0.2.9']],
   ];
   for (const [title, text, want] of cases) {
     assert.deepEqual(await upstreamServers([await file('resolv.conf', text), resolved]), want, title);
   }
 });
 
-test('many who ask the same at once are one question to the server that the Corefile names', async (t) => {
+test('concurrent identical queries become one query to the server in the Corefile', async (t) => {
   let questionCount = 0;
   const socket = createSocket('udp4', (message, { address, port }) => {
     questionCount++;

@@ -31,20 +31,20 @@ export async function upstreamServers(paths = ['/etc/resolv.conf', RESOLVED_CONF
 }
 
 export interface UpstreamOptions {
-  /** The servers of the machine. */
+  /** The host's DNS servers. */
   readonly servers: readonly string[];
   readonly clock: Pick<Clock, 'monotonic'>;
-  /** `hit` or `miss`. */
+  /** Called for each cache lookup. */
   onCache?(outcome: 'hit' | 'miss'): void;
 }
 
-/** Resolves names outside the cluster with the servers from the Corefile, or else the machine's, and caches the answers. */
+/** Resolves names outside the cluster with the Corefile's servers, or else the host's, and caches the answers. */
 export class Upstream {
   readonly #options: UpstreamOptions;
   readonly #cache = new AnswerCache();
-  /** Running queries, which are shared by all clients that ask the same question. */
+  /** Queries in flight, which are shared by all clients that ask the same question. */
   readonly #asked = new Map<string, Promise<Uint8Array | undefined>>();
-  /** Servers that did not answer the last time go last, so that a dead one does not delay every question. */
+  /** Servers that failed to answer are tried last, so that a dead server does not delay every query. */
   readonly #silent = new Set<string>();
   #config: NamesConfig = NO_COREFILE;
 
@@ -52,7 +52,7 @@ export class Upstream {
     this.#options = options;
   }
 
-  /** Follows the Corefile from the next question on. */
+  /** Applies a new Corefile, starting with the next query. */
   follow(config: NamesConfig): void {
     this.#config = config;
   }
@@ -107,7 +107,7 @@ export class Upstream {
   }
 }
 
-/** An answer depends on how much the asker takes, and whether it wants signatures. */
+/** The EDNS part of the cache key: an answer depends on the client's buffer size and on whether it wants DNSSEC records. */
 function extensionOf({ additionals = [] }: Packet): string {
   const edns = additionals.find(({ type }) => type === 'OPT');
   return edns === undefined || !('udpPayloadSize' in edns) ? '' : `${edns.udpPayloadSize}/${edns.flags}`;

@@ -37,7 +37,7 @@ export function clusterView(
         const isHeadless = services.get(`${metadata.namespace}/${owner}`)?.spec.clusterIP === 'None';
         return [{ isHeadless, name: `${label}.${owner}.${metadata.namespace}.svc.${domain}` }];
       });
-      // The name by a headless Service is preferred, because the pod's peers know it by that name.
+      // Prefer the name under a headless Service, because the pod's peers know it by that name.
       return (owned.find(({ isHeadless }) => isHeadless) ?? owned[0])?.name;
     },
   };

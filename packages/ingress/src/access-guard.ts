@@ -5,19 +5,19 @@ import { credentialsOf } from './core/access.ts';
 import { BcryptChecks } from './bcrypt-checks.ts';
 import { isBcrypt, isPassword } from './core/htpasswd.ts';
 
-/** The greatest number of client addresses whose requests are counted, for all routes together. */
+/** The maximum number of client addresses that are tracked for rate limiting, across all routes. */
 const ADDRESSES_MAX = 50_000;
 
 export interface Refusal {
   readonly code: 401 | 403 | 503;
-  /** For 401. */
+  /** The authentication realm, for a 401 response. */
   readonly realm?: string;
 }
 
-/** Lets requests in by the rules of their route, and counts them. */
+/** Enforces the access rules of routes: rate and connection limits, address ranges and basic authentication. */
 export class AccessGuard {
   readonly #now: () => number;
-  /** Route and address → when all that came would have been served at the allowed rate. */
+  /** For each route and address, the time at which its leaky bucket will be empty. */
   readonly #served = new Map<string, number>();
   readonly #open = new Map<string, number>();
   readonly #bcrypt = new BcryptChecks();
@@ -26,7 +26,7 @@ export class AccessGuard {
     this.#now = now;
   }
 
-  /** Why the request is refused; undefined: it may pass. Calls `onEnd` back with what is to be done when it has ended. */
+  /** Returns why the request is rejected, or undefined if it may pass. `onEnd` registers cleanup to run when the request ends. */
   async check(
     access: Access,
     { route, address, authorization }: { route: string; address: string; authorization: string | undefined },
@@ -56,7 +56,7 @@ export class AccessGuard {
     return isRight ? undefined : { code: 401, realm: basic.realm };
   }
 
-  /** Undefined if too many other passwords have to be checked first. */
+  /** Returns undefined if too many password checks are already queued. */
   async #isAuthenticated(
     basic: BasicAuthentication,
     header: string | undefined,
@@ -69,7 +69,7 @@ export class AccessGuard {
     return this.#bcrypt.answer(password, hash);
   }
 
-  /** A leaky bucket that empties at the allowed rate. Requests that overflow it are refused. */
+  /** A leaky bucket that empties at the allowed rate. Requests that overflow it are rejected. */
   #take(key: string, { count, periodMs, burst }: Rate): boolean {
     const now = this.#now();
     const each = periodMs / count;
@@ -82,7 +82,7 @@ export class AccessGuard {
 
   #forget(now: number): void {
     for (const [key, servedAt] of this.#served) if (servedAt <= now) this.#served.delete(key);
-    // All of them are busy: the oldest one begins anew.
+    // If every bucket is still in use, drop the oldest one.
     const [first] = this.#served.keys();
     if (this.#served.size >= ADDRESSES_MAX && first !== undefined) this.#served.delete(first);
   }

@@ -19,8 +19,8 @@ const secretOf = (data: Record<string, string>) =>
     ),
   }) as unknown as Secret;
 
-suite('access by annotations', () => {
-  test('hashes of htpasswd and openssl are understood, and no others', () => {
+suite('access control annotations', () => {
+  test('supports htpasswd and openssl hashes, and rejects unknown formats', () => {
     const long = 'a long secret of more than 16';
     const cases: readonly (readonly [string, string, boolean])[] = [
       [long, '$apr1$abcdefgh$fjElNCDiG9EoflaN1ZrYk.', true],
@@ -45,7 +45,7 @@ suite('access by annotations', () => {
   };
   const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`;
 
-  test('a password is asked for, and a missing Secret lets nobody in', async () => {
+  test('requires a password, and rejects all requests if the Secret is missing', async () => {
     const annotations = named({ 'auth-type': 'basic', 'auth-secret': 'users' });
     const access = accessOf(annotations, 'shop', (key) =>
       key === 'shop/users' ? secretOf({ auth: 'ann:{PLAIN}one' }) : undefined,
@@ -58,7 +58,7 @@ suite('access by annotations', () => {
     assert.equal(await check(guard, broken, '10.0.0.1', basic('ann:one')), 401);
   });
 
-  test('ranges let in or keep out', async () => {
+  test('source ranges allow or deny clients', async () => {
     const none = () => undefined;
     const allowed = accessOf(named({ 'whitelist-source-range': '10.0.0.0/8, fd00::/8' }), '', none);
     const denied = accessOf(named({ 'denylist-source-range': '10.1.0.0/16' }), '', none);
@@ -76,7 +76,7 @@ suite('access by annotations', () => {
     assert.equal(accessOf({}, '', none), undefined);
   });
 
-  test('requests beyond the rate are refused until time has passed, for one address at a time', async () => {
+  test('requests over the rate limit are rejected until time has passed, separately for each address', async () => {
     let now = 0;
     const guard = new AccessGuard(() => now);
     const access = accessOf(named({ 'limit-rps': '2', 'limit-burst-multiplier': '1' }), '', () => undefined);
@@ -87,7 +87,7 @@ suite('access by annotations', () => {
     assert.deepEqual([await ask(), await ask()], [200, 503]);
   });
 
-  test('connections at the same time are counted until they end', async () => {
+  test('concurrent connections count against the limit until they close', async () => {
     const guard = new AccessGuard();
     const access = accessOf(named({ 'limit-connections': '1' }), '', () => undefined);
     const ends: (() => void)[] = [];
@@ -99,7 +99,7 @@ suite('access by annotations', () => {
     assert.equal(await ask(), undefined);
   });
 
-  test('passwords with a hash of bcrypt are checked one at a time and remembered', async () => {
+  test('bcrypt passwords are checked one at a time, and the results are cached', async () => {
     const annotations = named({ 'auth-type': 'basic', 'auth-secret': 'users' });
     const hash = hashSync('one', 4).replace('$2b$', '$2y$');
     const access = accessOf(annotations, '', () => secretOf({ auth: `ann:${hash}` }));
@@ -111,7 +111,7 @@ suite('access by annotations', () => {
     assert.equal(await ask('one'), undefined);
   });
 
-  test('CORS has the usual values where none are given', () => {
+  test('CORS uses the defaults for values that are not set', () => {
     assert.equal(corsOf({}), undefined);
     const cors = corsOf(
       named({ 'enable-cors': 'true', 'cors-allow-origin': 'https://a.org, https://b.org' }),
@@ -122,7 +122,7 @@ suite('access by annotations', () => {
   });
 });
 
-test('what an Ingress asks for in vain is named', () => {
+test('unsupported settings of an Ingress are reported', () => {
   const ingress = {
     metadata: { name: 'a', annotations: named({ 'configuration-snippet': 'more_set_headers "x: y";' }) },
     spec: { defaultBackend: { resource: { kind: 'Bucket', name: 'files' } } },

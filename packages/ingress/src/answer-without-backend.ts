@@ -6,7 +6,7 @@ import type { Refusals } from './refusals.ts';
 import { authorityOf, isPreflight, type Request, type Response, splitUrl } from './request-facts.ts';
 import { redirect, say, writeHead } from './responses.ts';
 
-/** The ports that a forward publishes for clients. A redirect to TLS has to use the one that the client can reach. */
+/** The forwarded ports that clients connect to. A redirect to HTTPS must use the port that the client can reach. */
 export interface PublishedPorts {
   readonly plain: number;
   readonly tls: number;
@@ -20,7 +20,7 @@ interface Exchange {
   readonly listener: Listener;
 }
 
-/** Answers requests that need no backend, such as redirects and refusals, and returns whether it did. */
+/** Answers requests that need no backend, such as redirects and rejections, and returns whether it did. */
 export async function answerWithoutBackend(
   { request, response, route, facts, listener }: Exchange,
   refusals: Refusals,

@@ -1,7 +1,7 @@
 import { checkServerIdentity, type ConnectionOptions, type PeerCertificate } from 'node:tls';
 import type { BackendTls } from './core/routes.ts';
 
-/** Options for a connection to a backend whose certificate a BackendTLSPolicy describes. */
+/** TLS options that verify a backend's certificate according to a BackendTLSPolicy. */
 export function verified({ hostname, names, authorities }: BackendTls): ConnectionOptions {
   return {
     servername: hostname,
@@ -9,7 +9,7 @@ export function verified({ hostname, names, authorities }: BackendTls): Connecti
     checkServerIdentity(_host, certificate) {
       if (names.length === 0) return checkServerIdentity(hostname, certificate);
       const isFound = names.some((name) => hasName(certificate, name));
-      return isFound ? undefined : new Error(`the certificate names none of ${names.join(', ')}`);
+      return isFound ? undefined : new Error(`the certificate does not match any of ${names.join(', ')}`);
     },
   };
 }

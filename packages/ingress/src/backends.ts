@@ -22,7 +22,7 @@ export class Backends {
     this.#listeners.push(listener);
   }
 
-  /** Reports whether this user of the caches has a route now. */
+  /** Records whether `user` needs the caches, that is, whether it currently has a route. */
   need(user: string, isNeeded: boolean): void {
     if (isNeeded) this.#users.add(user);
     else this.#users.delete(user);
@@ -35,7 +35,7 @@ export class Backends {
     return this.#users.size > 0;
   }
 
-  /** Certificates that BackendTLSPolicies name, and headers of Ingresses, are in ConfigMaps, which are seldom needed. */
+  /** ConfigMaps hold the CA certificates of BackendTLSPolicies and the custom headers of Ingresses. They are watched only on demand. */
   needConfigMaps(user: string, isWanted: boolean): void {
     if (isWanted) this.#readers.add(user);
     else this.#readers.delete(user);
@@ -58,7 +58,7 @@ export class Backends {
     return this.#watched?.hasSynced() === true && this.#configMaps?.hasSynced() !== false;
   }
 
-  /** What the compilers of routes look up, by `namespace/name`. */
+  /** The lookups that the route compilers use, by `namespace/name`. */
   readonly sources = {
     service: (key: string) => this.#watched?.informers.of(Service).get(key),
     slices: (key: string) => this.#watched?.informers.of(EndpointSlice).byIndex(BY_SERVICE, key) ?? [],

@@ -1,23 +1,21 @@
 import { createHash } from 'node:crypto';
 
-/** Any client may send passwords, and each check takes tens of milliseconds. */
+/** Limits the queue, because any client can send passwords and each check takes tens of milliseconds. */
 const WAITING_MAX = 32;
 const ANSWERS_MAX = 10_000;
 
-/**
- * Compares passwords with hashes of bcrypt, one at a time, and remembers the answers: browsers send their password with every request.
- */
+/** Checks passwords against bcrypt hashes one at a time. Results are cached, because browsers send the password with every request. */
 export class BcryptChecks {
   readonly #answers = new Map<string, boolean>();
   #last: Promise<unknown> = Promise.resolve();
   #waitingCount = 0;
 
-  /** The answer of an earlier `ask`; undefined if there was none. */
+  /** The cached result of an earlier `ask`; undefined if there is none. */
   answer(password: string, hash: string): boolean | undefined {
     return this.#answers.get(keyOf(password, hash));
   }
 
-  /** Resolves when there is an answer, or at once if too many others wait for theirs. */
+  /** Resolves when the result is cached, or at once if the queue is full. */
   async ask(password: string, hash: string): Promise<void> {
     if (this.answer(password, hash) !== undefined || this.#waitingCount >= WAITING_MAX) return;
     this.#waitingCount += 1;
@@ -29,7 +27,7 @@ export class BcryptChecks {
 
   async #compare(password: string, hash: string): Promise<void> {
     if (this.answer(password, hash) !== undefined) return;
-    // Imported with the first use, as few routes ask for passwords.
+    // Imported lazily, because few routes require passwords.
     const { compare } = await import('bcryptjs');
     const isRight = await compare(password, hash).catch(() => false);
     const [first] = this.#answers.keys();
@@ -38,7 +36,7 @@ export class BcryptChecks {
   }
 }
 
-/** The password itself is not kept. */
+/** Hashes the cache key so that the password itself is not stored. */
 function keyOf(password: string, hash: string): string {
   return createHash('sha256').update(`${hash}\n${password}`).digest('base64');
 }

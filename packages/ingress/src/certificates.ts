@@ -10,7 +10,7 @@ interface Loaded {
   readonly context: SecureContext | undefined;
 }
 
-/** Chooses the Secret of a host, as `namespace/name`. It is given the one that was chosen so far. */
+/** Chooses the Secret for a host, as `namespace/name`. `soFar` is the previous choice, which it may override. */
 type SecretChoice = (host: string, soFar: string | undefined) => string | undefined;
 
 /** Certificates by host name, from the Secrets that Ingresses refer to. A changed Secret is used from the next connection on. */
@@ -50,7 +50,10 @@ export class Certificates {
     return this.#choices.reduce((soFar, choose) => choose(host, soFar), ofIngresses);
   }
 
-  /** Returns undefined if there is no usable certificate for the host. The context trusts `clientAuthorities` alone for clients. */
+  /**
+   * Returns undefined if there is no usable certificate for the host. Client certificates are verified only against
+   * `clientAuthorities`.
+   */
   find(
     host: string,
     secret: (key: string) => DeepReadonly<Secret> | undefined,
@@ -73,7 +76,7 @@ export class Certificates {
       const part = (name: string) => Buffer.from(String(data?.[name] ?? ''), 'base64');
       return createSecureContext({ cert: part('tls.crt'), key: part('tls.key'), ca });
     } catch (error) {
-      this.#log.warn('a certificate cannot be used', { secret: key, err: errorMessage(error) });
+      this.#log.warn('failed to load certificate', { secret: key, err: errorMessage(error) });
       return undefined;
     }
   }

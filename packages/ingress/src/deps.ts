@@ -5,7 +5,7 @@ import type { Certificates } from './certificates.ts';
 import type { Place } from './core/services.ts';
 import type { IngressFlags } from './flags.ts';
 
-/** What the sources of routes share. */
+/** The dependencies that the Ingress and Gateway watchers share. */
 export interface IngressDeps {
   readonly flags: Pick<IngressFlags, 'publish-status-address' | 'ingress-class'>;
   readonly client: KubeClient;
@@ -16,6 +16,6 @@ export interface IngressDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** Aborted when the member stops. */
+  /** Aborted when the component stops. */
   readonly signal: AbortSignal;
 }

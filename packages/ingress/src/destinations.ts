@@ -17,7 +17,7 @@ export interface RouteSource {
   findRoute(port: number, facts: RequestFacts): Route | undefined;
 }
 
-/** The Service of a request, and the changes that the way to it makes. */
+/** The Service chosen for a request, and the header changes to apply. */
 export interface Destination {
   /** Undefined if the route's backend is invalid. */
   readonly upstream: Upstream | undefined;
@@ -58,7 +58,7 @@ export class Destinations {
     };
   }
 
-  /** The endpoints in the order in which they are tried, and the cookie that keeps the client with the first one. */
+  /** The endpoints in the order in which they are tried, and the affinity cookie that pins the client to the first one. */
   endpoints(route: Route, upstream: Upstream, facts: RequestFacts): { targets: Target[]; cookie?: string } {
     const rotated = this.#turns.next(upstream);
     const [first] = rotated;

@@ -18,7 +18,7 @@ export interface Outgoing {
   readonly tls?: BackendTls | undefined;
   /** The client's body. It is only read after a backend has accepted the connection, so that another one can be tried until then. */
   readonly body: Readable;
-  /** What the client has declared; undefined: there is no body. */
+  /** The body length that the client declared; undefined if there is no body. */
   readonly length: BodyLength;
   readonly signal: AbortSignal;
 }
@@ -44,10 +44,10 @@ const NOT_REACHED = new Set([
 /** The backend accepted the request but did not answer within the route's timeout. */
 export class SilentBackendError extends Error {
   override readonly name = 'SilentBackendError';
-  override readonly message = 'the backend is silent';
+  override readonly message = 'the backend did not respond in time';
 }
 
-/** A body without a declared length has passed the route's limit. */
+/** A body without a declared length has exceeded the route's limit. */
 export class LargeBodyError extends Error {
   override readonly name = 'LargeBodyError';
   override readonly message = 'the body is too large';
@@ -104,7 +104,7 @@ export class Forwarder {
           if (bytes > options.bodyBytesMax) request.destroy(new LargeBodyError());
         });
         body.pipe(request);
-        // What the backend does not take any more is dropped, so that the client gets to read the answer.
+        // Discard the rest of the body once the backend stops reading, so that the client can read the response.
         request.once('close', () => body.unpipe(request).resume());
       };
       request.once('socket', (socket) => {
@@ -118,7 +118,7 @@ export class Forwarder {
       });
       request.once('error', (error: NodeJS.ErrnoException) => {
         clearTimeout(timer);
-        // The backend may close a kept connection at the same moment in which it is reused.
+        // The backend may close a keep-alive connection just as it is reused.
         const wasClosed = request.reusedSocket && !hasBody && error.code === 'ECONNRESET';
         if (wasClosed) resolve(this.#ask(target, outgoing));
         else if (!isSent && NOT_REACHED.has(error.code ?? '')) resolve(undefined);
@@ -129,8 +129,8 @@ export class Forwarder {
 }
 
 /**
- * FORWARD-1: a backend is told where each body ends, whatever the method, the client's `Connection` or a route's filters say. Node itself
- * frames only the bodies of POST, PUT and PATCH, and a backend would read any other as the next request.
+ * FORWARD-1: every body is sent with explicit framing, regardless of the method, the client's `Connection` header or a route's
+ * filters. Node only frames the bodies of POST, PUT and PATCH, and a backend would read any other body as the next request.
  */
 function framed(
   { 'content-length': _length, 'transfer-encoding': _encoding, ...headers }: IncomingHttpHeaders,

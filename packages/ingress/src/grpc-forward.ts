@@ -13,7 +13,7 @@ import { CONNECT_TIMEOUT_MS, HTTP2_LIMITS } from './limits.ts';
 
 const CONNECTION_HEADERS = new Set(['connection', 'host', 'keep-alive', 'transfer-encoding', 'upgrade']);
 
-/** The status after which clients try again. */
+/** The gRPC status that tells clients to retry. */
 const UNAVAILABLE = { 'grpc-status': '14', 'grpc-message': 'the backend cannot be reached' } as const;
 
 type Backend = { readonly target: Target; readonly isTls: boolean; readonly tls?: BackendTls | undefined };
@@ -37,7 +37,7 @@ export class GrpcForwarder {
     const call = this.#session(backend).request(
       Object.fromEntries(Object.entries(headers).filter(([name]) => !CONNECTION_HEADERS.has(name))),
     );
-    // The stream is used itself, because Node's response cannot end with its headers.
+    // Use the stream directly, because Node's response object cannot end the stream with the headers frame.
     const { stream } = response;
     const answer = (head: OutgoingHttpHeaders, isEnd: boolean) => {
       if (stream.destroyed || stream.closed) return;
@@ -61,7 +61,7 @@ export class GrpcForwarder {
       response.addTrailers(trailers);
     });
     request.pipe(call);
-    call.on('error', () => undefined); // "close" follows
+    call.on('error', () => undefined); // A "close" event follows.
     const finish = () => {
       request.unpipe(call).resume();
       if (!stream.headersSent)

@@ -16,12 +16,12 @@ export interface Notice {
 
 const CONSEQUENCES = {
   nothing: '',
-  paths: '. It may be meant to keep clients out, so the paths of this Ingress answer 503',
-  hosts: '. It may be meant to keep clients out, so all paths of its hosts answer 503',
+  paths: '. It may be intended to restrict access, so the paths of this Ingress answer 503',
+  hosts: '. It may be intended to restrict access, so all paths of its hosts answer 503',
 } as const;
 
 export function missingClassNotice(name: string, ownClass: string): Notice {
-  const message = `There is no IngressClass "${name}". Install its controller, or write "ingressClassName: ${ownClass}"`;
+  const message = `There is no IngressClass "${name}". Install its controller, or set "ingressClassName: ${ownClass}"`;
   return { reason: 'MissingClass', message };
 }
 
@@ -39,7 +39,7 @@ export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
       .filter(({ path = '/' }) => usesRegex(annotations, path) && pathPattern(path, '') === undefined)
       .map(({ path }) => ({
         reason: 'UnsupportedPath',
-        message: `${path} is no regular expression of JavaScript. It is left out; if it is guarded, its host answers 503`,
+        message: `${path} is not a valid JavaScript regular expression. The path is ignored; if it has access control, its host answers 503`,
       })),
     ...backends.flatMap((backend) =>
       backend?.resource === undefined
@@ -49,7 +49,7 @@ export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
   ];
 }
 
-/** Reports unsupported parts of an Ingress by events, once for each version of the object. The first node to do so reports for all. */
+/** Reports unsupported parts of an Ingress as events. Event names are deterministic, so only the first node's event is stored. */
 export class IngressEvents {
   readonly #deps: IngressEventsDeps;
   readonly #told = new Set<string>();
@@ -68,7 +68,7 @@ export class IngressEvents {
       this.#create(ingress, eventName, notice).catch((error: unknown) => {
         if (isStatus(error, 'AlreadyExists')) return;
         this.#told.delete(eventName);
-        this.#deps.log.warn('event not written', { ingress: name, err: errorMessage(error) });
+        this.#deps.log.warn('failed to write event', { ingress: name, err: errorMessage(error) });
       });
     }
   }

@@ -2,7 +2,7 @@ import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http'
 
 export const CONNECT_TIMEOUT_MS = 3000;
 
-/** An upload may take any time: only its pauses are limited, by the route's timeout. */
+/** Uploads have no total time limit. The route's timeout only limits pauses. */
 export const HTTP1_LIMITS = {
   ...IDLE_CONNECTION,
   maxHeaderSize: HEADER_BYTES_MAX,
@@ -13,6 +13,6 @@ export const HTTP1_LIMITS = {
 export const HTTP2_LIMITS = {
   settings: { maxHeaderListSize: HEADER_BYTES_MAX },
   maxSendHeaderBlockLength: HEADER_BYTES_MAX,
-  // Browsers send each cookie as a header of its own.
+  // Browsers send each cookie as a separate header.
   maxHeaderListPairs: 2000,
 } as const;

@@ -2,7 +2,7 @@
 export interface Listener {
   readonly port: number;
   readonly isTls: boolean;
-  /** The authorities by which the handshake has checked the client's certificate. */
+  /** The CAs against which the handshake verified the client's certificate. */
   readonly clientAuthorities?: string | undefined;
 }
 

@@ -43,7 +43,7 @@ async function startWith(t: TestContext, location: string) {
   return { member, ask };
 }
 
-test('two controllers in one process serve their own clusters, and stop one by one', async (t) => {
+test('two controllers in one process each serve their own cluster, and stop independently', async (t) => {
   const [one, two] = [await startWith(t, 'http://one.test/'), await startWith(t, 'http://two.test/')];
   assert.deepEqual([await one.ask(), await two.ask()], ['http://one.test/', 'http://two.test/']);
   await one.member.stop();

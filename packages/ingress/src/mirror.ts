@@ -3,7 +3,7 @@ import type { Target, Upstream } from './core/routes.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
 import type { Request } from './request-facts.ts';
 
-/** The greatest amount of data by which a slow receiver of mirrored requests may be behind. */
+/** How far a slow mirror may fall behind, in bytes. */
 const MIRROR_BYTES_MAX = 1024 * 1024;
 
 /** A backend that receives copies of requests. */

@@ -11,7 +11,7 @@ export class PortFront {
   readonly #server: Server;
   readonly #behind: () => readonly Server[];
 
-  /** `behind` are the servers to which `meet` passes connections. */
+  /** `behind` returns the servers to which `meet` passes connections. */
   constructor(meet: (socket: Socket) => void, behind: () => readonly Server[] = () => []) {
     this.#behind = behind;
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
@@ -34,7 +34,7 @@ export class PortFront {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Takes no new connections; resolves when the last one has ended. */
+  /** Stops accepting connections, and resolves when the last one has closed. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
@@ -44,7 +44,7 @@ export class PortFront {
   }
 }
 
-/** For servers of TLS and HTTP/2, which answer nothing any more when the client has closed its side, unlike those of HTTP/1.1. */
+/** Passes a socket to a TLS or HTTP/2 server. Unlike HTTP/1.1 servers, these do not support half-open connections. */
 export function handOn(socket: Socket, server: Server): void {
   socket.allowHalfOpen = false;
   server.emit('connection', socket);
@@ -75,7 +75,7 @@ export function greet<T>(
   socket.on('close', forget);
 }
 
-/** Undefined while the bytes could still become either. */
+/** Returns undefined until there are enough bytes to distinguish HTTP/2 from HTTP/1.1. */
 export function speaksHttp2(bytes: Buffer): boolean | undefined {
   const length = Math.min(bytes.length, HTTP2_PREFACE.length);
   const isAlike = bytes.compare(HTTP2_PREFACE, 0, length, 0, length) === 0;

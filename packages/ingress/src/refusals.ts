@@ -11,7 +11,7 @@ const TEXTS = {
   503: '503 Service Temporarily Unavailable',
 } as const;
 
-/** The answer to a client that is not allowed to use a route. */
+/** The response to a client that is not allowed to use a route. */
 export interface RefusalAnswer {
   readonly code: keyof typeof TEXTS;
   readonly headers: Readonly<Record<string, string>>;
@@ -21,14 +21,14 @@ export interface RefusalAnswer {
 export class Refusals {
   readonly #guard = new AccessGuard();
 
-  /** Undefined if the client may use the route. Its connection counts until `client` closes. */
+  /** Returns undefined if the client may use the route. The request counts against the connection limit until `client` closes. */
   async of(
     request: Request,
     client: Response | Duplex,
     { ingress, options }: Route,
     { clientAuthorities }: Listener,
   ): Promise<RefusalAnswer | undefined> {
-    // The handshake was made for another host, or before the authorities changed. The client tries again with a new connection.
+    // The handshake was for another host, or happened before the CAs changed. A 421 makes the client retry on a new connection.
     if (options.clientAuthorities !== undefined && options.clientAuthorities !== clientAuthorities)
       return { code: 421, headers: 'stream' in request ? {} : { connection: 'close' }, text: TEXTS[421] };
     if (options.access === undefined) return undefined;

@@ -39,7 +39,7 @@ export function factsOf(request: Request): RequestFacts {
   };
 }
 
-/** A request may name a whole URL, of which only the path and the query count. */
+/** The request target may be an absolute URL, of which only the path and the query are used. */
 export function splitUrl(url: string): { readonly path: string; readonly query: string } {
   const [, path = '', query = ''] = /^(?:[a-z]+:\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?/i.exec(url) ?? [];
   return { path: path || '/', query };
@@ -53,7 +53,7 @@ export function pathFor(route: Route, request: Request): string {
     : changePath(route.http.rewrite?.path, route.path, path) + query;
 }
 
-/** The headers for the backend: the client's, and those that say who the client is. */
+/** The headers for the backend: the client's own, plus the X-Forwarded-* headers that identify the client. */
 export function headersFor(
   request: Request,
   { options, http }: Route,

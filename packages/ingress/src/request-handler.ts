@@ -17,7 +17,7 @@ import { isUpgrade, type UpgradeRequest, upgradeConnection } from './upgrade.ts'
 export interface RequestHandlerOptions extends DestinationOptions {
   readonly publishedPorts?: PublishedPorts | undefined;
   readonly log: Logger;
-  /** A request was answered with this status. */
+  /** Called with the status code of each response. */
   onAnswer?(code: number): void;
 }
 
@@ -49,9 +49,9 @@ export class RequestHandler {
   }
 
   serve(request: Request, response: Response, listener: Listener): void {
-    // A header that a user has written may be one that Node refuses to send, which must not end the process.
+    // Node throws on some user-configured headers, which must not crash the process.
     this.#serve(request, response, listener).catch((error: unknown) => {
-      this.#options.log.warn('a request failed', { err: errorMessage(error) });
+      this.#options.log.warn('request failed', { err: errorMessage(error) });
       response.destroy();
     });
   }
@@ -107,7 +107,7 @@ export class RequestHandler {
       );
     } catch (error) {
       if (signal.aborted) return;
-      this.#options.log.warn('a backend failed', { ingress: route.ingress, err: errorMessage(error) });
+      this.#options.log.warn('backend request failed', { ingress: route.ingress, err: errorMessage(error) });
       if (response.headersSent) response.destroy();
       else if (error instanceof SilentBackendError) say(response, 504, '504 Gateway Timeout');
       else if (error instanceof LargeBodyError) say(response, 413, '413 Request Entity Too Large');
@@ -126,7 +126,7 @@ export class RequestHandler {
   }
 }
 
-/** Aborted when the client has its answer or is gone, and when a route's time for a whole request is over: the client is told then. */
+/** Aborted when the response is complete or the client disconnects, or when the route's request timeout expires (with a 504). */
 function timeLimit(response: Response, timeoutMs: number | undefined): AbortSignal {
   const stop = new AbortController();
   const giveUp = () => {

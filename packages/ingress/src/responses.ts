@@ -3,7 +3,7 @@ import { HOP_BY_HOP } from '@kubelab/component-base/http';
 import type { Answer } from './forward.ts';
 import type { Response } from './request-facts.ts';
 
-/** Sends a backend's answer to the client. */
+/** Sends a backend's response to the client. */
 export function passBack(
   { response: from }: Answer,
   to: Response,
@@ -21,7 +21,7 @@ export function passBack(
   from.pipe(to as ServerResponse);
 }
 
-/** The head of the answer to a wish to switch protocols. If the backend has declined, the body ends with the connection. */
+/** The response head for an upgrade request. If the backend declined the upgrade, the body ends when the connection closes. */
 export function headText(
   { statusCode, statusMessage, rawHeaders }: IncomingMessage,
   isSwitched: boolean,
@@ -34,7 +34,7 @@ export function headText(
   return `${lines.join('\r\n')}\r\n\r\n`;
 }
 
-/** Answers with a line of text. */
+/** Sends a response with one line of plain text. */
 export function say(response: Response, code: number, text: string, headers: OutgoingHttpHeaders = {}): void {
   writeHead(response, code, { ...headers, 'content-type': 'text/plain; charset=utf-8' });
   response.end(`${text}\n`);

@@ -7,7 +7,7 @@ import type { RouteTable } from './core/routes.ts';
 import type { IngressDeps } from './deps.ts';
 import { IngressEvents, missingClassNotice, noticesOf } from './ingress-events.ts';
 
-/** The processes of all nodes notice a missing status. After this delay the first one writes it for all. */
+/** Every node notices a missing status. Each waits a random time up to this limit, so that usually only one writes it. */
 const STATUS_DELAY_MS = 2000;
 
 /** Maintains the table of Ingress routes. */
@@ -97,7 +97,7 @@ export class RoutesWatcher {
       client
         .patch(Ingress, { name, namespace }, patch, { type: 'merge', subresource: 'status' })
         .catch((error: unknown) =>
-          log.warn('status not written', { ingress: key, err: errorMessage(error) }),
+          log.warn('failed to write status', { ingress: key, err: errorMessage(error) }),
         );
     });
   }

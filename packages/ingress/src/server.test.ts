@@ -147,7 +147,7 @@ suite('ingress server', () => {
     await ingress.stop();
   });
 
-  test('a request reaches its backend whole, and says where it came from', async () => {
+  test('a request reaches its backend intact, with X-Forwarded headers', async () => {
     const web = await backend('web');
     routes['web.test'] = { targets: [web] };
     publish();
@@ -161,7 +161,7 @@ suite('ingress server', () => {
     assert.equal((await ask('web.test', '/', 'x'.repeat(2000))).code, 413);
   });
 
-  test('a dead endpoint is passed over, also for a request with a body', async () => {
+  test('a dead endpoint is skipped, even for a request with a body', async () => {
     routes['half.test'] = { targets: [dead, await backend('alive')] };
     routes['gone.test'] = { targets: [dead] };
     routes['empty.test'] = { targets: [] };
@@ -172,7 +172,7 @@ suite('ingress server', () => {
     assert.equal((await ask('empty.test')).code, 503);
   });
 
-  test('a cookie keeps a client with its pod', async () => {
+  test('an affinity cookie pins a client to its pod', async () => {
     const pods = [await backend('a'), await backend('b'), await backend('c')];
     routes['sticky.test'] = { targets: pods, options: { affinityCookie: 'stay' } };
     publish();
@@ -185,7 +185,7 @@ suite('ingress server', () => {
     }
   });
 
-  test('a protocol switch joins both connections', async () => {
+  test('a protocol upgrade connects the client to the backend', async () => {
     routes['ws.test'] = { targets: [await backend('ws')] };
     publish();
     const echoed = await new Promise<string>((resolve, reject) => {
@@ -206,7 +206,7 @@ suite('ingress server', () => {
     assert.equal(echoed, 'ping');
   });
 
-  test('a protocol switch is refused to those who may not use the route', async () => {
+  test('a protocol upgrade is rejected for clients that may not use the route', async () => {
     const access = { rates: [], unlimited: [], basic: { realm: 'staff', users: new Map() } };
     routes['closed.test'] = { targets: [await backend('ws')], options: { access } };
     publish();
@@ -244,7 +244,7 @@ suite('ingress server', () => {
     await eventually('the copy arrives', () => Promise.resolve(copies.join('') === 'hello'));
   });
 
-  test("a Gateway's route without a valid backend answers 500, without an endpoint 503, and too late 504", async () => {
+  test("a Gateway's route returns 500 without a valid backend, 503 without an endpoint, and 504 on timeout", async () => {
     const silent = createServer(() => undefined);
     await new Promise<void>((up) => silent.listen(0, '127.0.0.1', up));
     closers.push(
@@ -267,7 +267,7 @@ suite('ingress server', () => {
     assert.equal((await ask('late.test')).code, 504);
   });
 
-  test('TLS has the certificate of the host, and plain HTTP can be sent there', async () => {
+  test("HTTPS uses the host's certificate, and plain HTTP can be redirected to it", async () => {
     routes['shop.test'] = { targets: [await backend('shop')], options: { redirectsToTls: true } };
     publish();
     const redirected = await ask('shop.test', '/cart?x=1');
@@ -292,7 +292,7 @@ suite('ingress server', () => {
     assert.match(secure.text, /"x-forwarded-proto":"https"/);
   });
 
-  test('gRPC passes with its trailers', async () => {
+  test('gRPC calls are forwarded with their trailers', async () => {
     const server = createHttp2Server();
     server.on('stream', (stream) => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
@@ -315,7 +315,7 @@ suite('ingress server', () => {
     session.close();
   });
 
-  /** One request on a connection of its own. */
+  /** Sends one request on a new connection. */
   const send = (given: RequestOptions & { readonly isTls?: boolean }, body?: string) =>
     new Promise<Awaited<ReturnType<typeof answer>>>((resolve, reject) => {
       const { isTls = false, ...rest } = given;
@@ -327,7 +327,7 @@ suite('ingress server', () => {
     });
   const lengthIn = (text: string) => (JSON.parse(text) as { length: number }).length;
 
-  test('FORWARD-1 a body reaches the backend as a body, with any method and any way to frame it', async () => {
+  test('FORWARD-1 a body reaches the backend correctly framed, with any method and any framing by the client', async () => {
     const web = await backend('web');
     routes['body.test'] = { targets: [web] };
     publish();
@@ -364,7 +364,7 @@ suite('ingress server', () => {
     assert.equal((await send({ method: 'POST', headers: chunked }, 'x'.repeat(2000))).code, 413);
   });
 
-  test('a wish to switch protocols passes no guard and no redirect, and may be declined', async () => {
+  test('an upgrade request bypasses neither access control nor redirects, and the backend may decline it', async () => {
     const plain = createServer((_, response) => response.write('no ', () => response.end('switch')));
     await once(plain.listen(0, '127.0.0.1'), 'listening');
     closers.push(
@@ -393,7 +393,7 @@ suite('ingress server', () => {
     assert.match((await ask('ws.test', 'http://ws.test/a?b')).text, /"url":"\/a\?b"/);
   });
 
-  test('headers may have 1 MiB, and an upload any duration', async () => {
+  test('headers may be up to 1 MiB, and uploads have no time limit', async () => {
     routes['large.test'] = { targets: [await backend('web')] };
     publish();
     const limits = new Set<string>();
@@ -420,7 +420,7 @@ suite('ingress server', () => {
     assert.ok(seen.includes(cookie.join('; ')), 'by HTTP/2');
   });
 
-  test('GATEWAY-3 only a client with a certificate of the named authority is served', async () => {
+  test('GATEWAY-3 only a client with a certificate from the configured CA is served', async () => {
     const clients = await createAuthority('clients', Date.now());
     const issue = (by: KeyPair) =>
       issueCertificate(by, { commonName: 'ann', usages: ['client'] }, Date.now());
@@ -459,7 +459,7 @@ suite('ingress server', () => {
     gateways = [];
   });
 
-  test('a gRPC status arrives where the backend has put it, and a backend that is gone is UNAVAILABLE', async () => {
+  test('a gRPC status is forwarded in the headers or trailers as the backend sent it, and a dead backend gives UNAVAILABLE', async () => {
     const server = createHttp2Server();
     server.on('stream', (stream, headers) => {
       stream.on('error', () => undefined);
@@ -510,7 +510,7 @@ suite('ingress server', () => {
     }
   });
 
-  test('routes and endpoints change under load without a lost request', async () => {
+  test('no request is lost when routes and endpoints change under load', async () => {
     const pods = [await backend('one'), await backend('two'), await backend('three')];
     const done = new AbortController();
     let count = 0;

@@ -23,7 +23,7 @@ export interface IngressServerOptions extends RequestHandlerOptions {
 
 /** What an optional part adds to the server. */
 export interface ServerPart extends RouteSource {
-  /** Is offered each connection of the HTTPS port before it is decrypted. Returns whether the part has taken it. */
+  /** Called with each connection to the HTTPS port before it is decrypted. Returns whether the part has taken the connection. */
   takeTls(socket: Socket): boolean;
   close(): Promise<void>;
 }
@@ -79,13 +79,13 @@ export class IngressServer {
     return { http: this.#http.port, https: this.#https.port };
   }
 
-  /** Accepts no new connections. Running requests are finished. */
+  /** Stops accepting connections, and lets requests in flight finish. */
   async stop(): Promise<void> {
     await Promise.all([this.#http, this.#https, ...this.#parts].map((each) => each.close()));
     this.#requests.close();
   }
 
-  /** HTTP/1.1, and HTTP/2 for clients that know beforehand that it is spoken, as those of gRPC. */
+  /** Serves HTTP/1.1, and HTTP/2 with prior knowledge, as gRPC clients use it. */
   createPlainPort(listener: Listener): PortFront {
     const http1 = http.createServer();
     this.#serveHttp1(http1, listener);
@@ -126,7 +126,7 @@ export class IngressServer {
     events.on('upgrade', (request: IncomingMessage, client: Duplex, head: Buffer) => {
       this.#requests.upgrade({ request, client, head, listener }).catch(() => client.destroy());
     });
-    // Node begins to watch for clients that never finish their headers when a server listens, and these get their connections from a front.
+    // Node starts enforcing the header timeout on the 'listening' event. These servers never listen, so emit it here.
     events.emit('listening');
   }
 }

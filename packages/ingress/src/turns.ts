@@ -1,6 +1,6 @@
 import type { Target, Upstream } from './core/routes.ts';
 
-/** Lets the endpoints of each upstream take turns. */
+/** Round-robin load balancing over the endpoints of each upstream. */
 export class Turns {
   /** The number of requests of each upstream. */
   readonly #turns = new Map<string, number>();

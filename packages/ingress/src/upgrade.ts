@@ -18,8 +18,8 @@ export interface UpgradeRequest {
 }
 
 /**
- * Whether a wish to switch protocols is passed on; if not, the request is served as any other. After a switch to HTTP/2 the backend would
- * get requests that no route has judged, and Java's and curl's clients add that wish to ordinary requests.
+ * Whether an upgrade request is forwarded; if not, it is served as a normal request. Upgrades to HTTP/2 are not forwarded, because
+ * later requests would bypass routing, and because Java and curl add that header to ordinary requests.
  */
 export function isUpgrade(request: IncomingMessage, listener: Listener, destinations: Destinations): boolean {
   if (/\b(h2c?|http|tls)\b/i.test(request.headers.upgrade ?? '') || (bodyLengthOf(request) ?? 0) !== 0)
@@ -31,7 +31,7 @@ export function isUpgrade(request: IncomingMessage, listener: Listener, destinat
   );
 }
 
-/** Asks the backend to switch protocols. When it agrees, both connections are joined. */
+/** Asks the backend to switch protocols. If it agrees, the two connections are piped together. */
 export async function upgradeConnection(
   { request, client, head, listener }: UpgradeRequest,
   destinations: Destinations,

@@ -18,7 +18,7 @@ export function watch(
   for (const type of types)
     informers.of(type).addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
   informers.start(stop.signal);
-  // An empty list causes no event, but it may be the last one that somebody waits for.
+  // An empty list causes no event, so also notify when the caches have synced.
   informers.waitForSync(stop.signal).then(onChange, () => undefined);
   return { informers, stop, hasSynced: () => types.every((type) => informers.of(type).hasSynced()) };
 }

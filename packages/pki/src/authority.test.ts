@@ -11,8 +11,8 @@ const NOW_MS = Date.parse('2049-06-01T12:00:00Z');
 const authority = await createAuthority('test-ca', NOW_MS);
 const ca = new X509Certificate(authority.cert);
 
-test('OpenSSL reads from a certificate what was asked for', async () => {
-  // The names need a length of two bytes, and the validity both formats of time.
+test('OpenSSL reads the requested fields from a certificate', async () => {
+  // These names need a two-byte length, and the validity period uses both time formats.
   const dnsNames = Array.from({ length: 30 }, (_, i) => `host-${i}.example.org`);
   const request = {
     commonName: 'Zoë, of "ops"',
@@ -56,12 +56,12 @@ test('a certificate has the same issuer and extensions, byte for byte, as one th
   assert.deepEqual(parts(own.cert), parts(await signCertificateRequest(authority, request, wanted)));
 });
 
-test('a wrong address is refused', async () => {
+test('an invalid IP address is rejected', async () => {
   const request = { commonName: 'a', ipAddresses: ['10.0.0'], usages: [] };
-  await assert.rejects(issueCertificate(authority, request, NOW_MS), /"10.0.0" is no IP address/);
+  await assert.rejects(issueCertificate(authority, request, NOW_MS), /"10.0.0" is not a valid IP address/);
 });
 
-test('a certificate request says which names it asks for', async () => {
+test('a certificate request contains the requested names', async () => {
   const wanted = {
     commonName: 'a',
     organizations: ['b'],
@@ -82,7 +82,7 @@ async function requestOf(name: JsonNameParams, extensions: Extension[] = []): Pr
   return (await library.Pkcs10CertificateRequestGenerator.create(params)).toString('pem');
 }
 
-test('a signed certificate has exactly the subject that an approver has read', async () => {
+test('a signed certificate has exactly the subject that the approver saw', async () => {
   for (const text of [
     '"system:masters"',
     'x"system:masters"',
@@ -118,7 +118,7 @@ test('alternative names that an approver does not see are not signed', async () 
   assert.equal(new X509Certificate(signed).subjectAltName, 'DNS:a.example, URI:spiffe://a/b');
 });
 
-test('an authority from elsewhere can issue certificates', async () => {
+test('an external CA can issue certificates', async () => {
   const foreign = await library.X509CertificateGenerator.createSelfSigned({
     name: 'O=other, CN=ca',
     keys,

@@ -1,4 +1,4 @@
-/** Makes X.509 certificates (RFC 5280) with Node's own cryptography. ADR 0054 says why no library does it. */
+/** Creates X.509 certificates (RFC 5280) with `node:crypto`. ADR 0054 explains why no library is used. */
 import {
   createHash,
   createPrivateKey,
@@ -38,7 +38,7 @@ interface Party {
 }
 
 const DAY_MS = 86_400_000;
-/** Certificates become valid a little before they are made, because the clocks of the members differ. */
+/** Certificates are backdated by this much to allow for clock skew. */
 export const CLOCK_SKEW_MS = 5 * 60_000;
 const AUTHORITY_DAYS = 3650;
 
@@ -101,8 +101,8 @@ export async function issueCertificate(
 }
 
 /**
- * The service-account signing pair, PEM: private PKCS #8 and public SPKI. RSA 2048 (RS256) is what kubeadm makes. P-256 (ES256) needs no
- * search for primes.
+ * The key pair that signs service account tokens, in PEM: private PKCS #8 and public SPKI. kubeadm uses RSA 2048 (RS256); P-256
+ * (ES256) is much faster to generate.
  */
 export async function createServiceAccountKeys(
   type: 'rsa' | 'ec' = 'rsa',
@@ -157,7 +157,7 @@ function nameOf(commonName: string, organizations: readonly string[]): Buffer {
   );
 }
 
-/** Node does not return a subject in DER. The name of our own authorities is simply encoded again, and others need the library. */
+/** Node does not expose a subject in DER. The name of our own CAs is simply encoded again; other CAs need the X.509 library. */
 const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party> => {
   const { subject, publicKey, raw } = new X509Certificate(cert);
   const party = {
@@ -184,14 +184,14 @@ function extension(id: Buffer, value: Buffer): Buffer {
   return der.sequence(id, der.octetString(value));
 }
 
-/** An extension that whoever accepts the certificate has to understand. */
+/** A critical extension, which a verifier must understand in order to accept the certificate. */
 function critical(id: Buffer, value: Buffer): Buffer {
   return der.sequence(id, der.TRUE, der.octetString(value));
 }
 
 function addressBytes(text: string): Buffer {
   const address = parseIp(text);
-  if (address === undefined) throw new Error(`"${text}" is no IP address`);
+  if (address === undefined) throw new Error(`"${text}" is not a valid IP address`);
   return Buffer.from(address.value.toString(16).padStart(address.family === 'IPv4' ? 8 : 32, '0'), 'hex');
 }
 

@@ -89,7 +89,7 @@ export async function signCertificateRequest(
   return `${cert.toString('pem')}\n`;
 }
 
-/** Makes a new key (PEM, SEC 1) and a certificate request for it, as a kubelet does when it joins and when it renews its certificate. */
+/** Creates a new key (PEM, SEC 1) and a certificate request for it, as a kubelet does when it joins and when it renews its certificate. */
 export async function createCertificateRequest(wanted: {
   readonly commonName: string;
   readonly organizations?: readonly string[];

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createAuthority } from './authority.ts';
 import { caCertificateHash, detachedSignature, isSignedBy } from './cluster-info.ts';
 
-test('only the holder of the token’s secret has signed, and only this text', () => {
+test('a signature verifies only with the token’s secret and the original content', () => {
   const signature = detachedSignature('text', 'abcdef', '0123456789abcdef');
   assert.ok(isSignedBy('text', signature, 'abcdef', '0123456789abcdef'));
   assert.ok(!isSignedBy('other', signature, 'abcdef', '0123456789abcdef'));
@@ -11,7 +11,7 @@ test('only the holder of the token’s secret has signed, and only this text', (
   assert.ok(!isSignedBy('text', '', 'abcdef', '0123456789abcdef'));
 });
 
-test('two authorities of one name have different hashes', async () => {
+test('two CAs with the same name have different hashes', async () => {
   const [one, other] = await Promise.all([createAuthority('ca', 0), createAuthority('ca', 0)]);
   assert.match(caCertificateHash(one.cert), /^sha256:[0-9a-f]{64}$/);
   assert.notEqual(caCertificateHash(one.cert), caCertificateHash(other.cert));

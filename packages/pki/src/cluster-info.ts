@@ -1,9 +1,6 @@
 import { createHmac, timingSafeEqual, X509Certificate, createHash } from 'node:crypto';
 
-/**
- * `kube-public/cluster-info`, by which a new node checks that it talks to the right cluster: how the ConfigMap is signed, and how a CA is
- * pinned.
- */
+/** The signature of `kube-public/cluster-info` and the CA pin, with which a joining node verifies that it has the right cluster. */
 
 /** Prefix of the keys under which the ConfigMap has the signatures, one for each bootstrap token. */
 export const SIGNATURE_PREFIX = 'jws-kubeconfig-';

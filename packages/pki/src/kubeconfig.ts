@@ -13,7 +13,7 @@ interface ClusterAccess {
   readonly cluster: string;
   readonly server: string;
   readonly user: string;
-  /** CA certificate, PEM. Without one, the machine's own authorities are trusted. */
+  /** The CA certificate in PEM. Without one, the system's CAs are trusted. */
   readonly ca?: string | undefined;
   readonly namespace?: string;
   /** The name to verify in the server's certificate, if it is not the host of the URL. */
@@ -59,7 +59,7 @@ function userFields(credentials: Credentials): Readonly<Record<string, string>> 
 
 /**
  * Converts an EC key from PKCS #8 to SEC 1, as k3s writes it, and returns any other text unchanged. The fabric8 client for Java detects
- * the type of a key by its PEM label, and takes every PKCS #8 key for RSA.
+ * the type of a key by its PEM label, and treats every PKCS #8 key as RSA.
  */
 export function clientKeyPem(pem: string): string {
   const key = pem.startsWith('-----BEGIN PRIVATE KEY-----')

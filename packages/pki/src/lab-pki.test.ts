@@ -31,7 +31,7 @@ function clientOf(kubeconfig: string) {
   return { cert: new X509Certificate(field('client-certificate-data')), key: field('client-key-data') };
 }
 
-test('leaf certificates are renewed in their last 90 days and after they have expired, and authorities stay', async (t) => {
+test('leaf certificates are renewed in their last 90 days and after they have expired, and CAs are kept', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-pki-'));
   t.after(() => rm(folder, { recursive: true }));
   const dayMs = (day: number) => Date.UTC(2030, 0, 1 + day);
@@ -72,7 +72,7 @@ suite('lab PKI', () => {
     assert.ok(node.verify((await certificate('pki/ca.crt')).publicKey));
   });
 
-  test('serving certificates name the member, loopback and its fixed addresses', async () => {
+  test("serving certificates include the component's name, loopback and its fixed addresses", async () => {
     const etcd = await certificate('members/etcd-1/pki/server.crt');
     assert.equal(etcd.checkHost('etcd-1'), 'etcd-1');
     assert.ok(etcd.checkIP('127.0.0.1') && etcd.checkIP('10.89.0.11'));
@@ -90,7 +90,7 @@ suite('lab PKI', () => {
     }
   });
 
-  test('PKI-2 no member but the controller manager holds a CA key', async () => {
+  test('PKI-2 only the controller manager gets a CA key', async () => {
     const caKey = await read('pki/ca.key');
     for (const entry of await readdir(join(folder, 'members'), { recursive: true, withFileTypes: true })) {
       if (!entry.isFile() || entry.parentPath.includes('controller-manager-1')) continue;
@@ -98,7 +98,7 @@ suite('lab PKI', () => {
     }
   });
 
-  test('every kubeconfig has its key in SEC 1, also that of a lab from an earlier version', async () => {
+  test('every kubeconfig has its key in SEC 1 format, including those of labs from earlier versions', async () => {
     await writeFile(join(folder, 'kubeconfig'), 'with a key in PKCS #8');
     await ensureLabPki(folder, plan, Date.now());
     const files = (await readdir(folder, { recursive: true })).filter((name) =>

@@ -43,11 +43,11 @@ export interface PkiMember {
     | 'dashboard';
   /** Fixed addresses of the member, if its driver gives it any. */
   readonly addresses: readonly string[];
-  /** Upstream's scheduler and controller manager are asked whether they lead, so they get a serving certificate. */
+  /** Upstream's scheduler and controller manager need a serving certificate, because the lab queries them for leadership. */
   readonly isUpstream?: boolean | undefined;
 }
 
-/** When the first of a lab's certificates expire. The times are infinite if there are none. */
+/** When the earliest of a lab's certificates expire. The times are infinite if there are no certificates. */
 export interface PkiExpiry {
   readonly leavesMs: number;
   readonly authoritiesMs: number;
@@ -67,7 +67,7 @@ export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number)
   return store.expiry.leavesMs - nowMs < RENEW_BEFORE_MS;
 }
 
-/** Looks at the certificates that `ensureLabPki` manages, and changes nothing. */
+/** Reads the expiry times of the certificates that `ensureLabPki` manages, without changing anything. */
 export async function labPkiExpiry(folder: string, plan: PkiPlan): Promise<PkiExpiry> {
   const store = new PkiFolder(folder, 0, 'read');
   await visitLabPki(store, plan);
@@ -105,7 +105,7 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
         'kubernetes.default.svc',
         `kubernetes.default.svc.${plan.clusterDomain}`,
       ];
-      // Kubeconfigs of nodes name the balancer, which passes TLS through.
+      // The nodes' kubeconfigs point to the load balancer, which passes TLS through.
       const balancers = plan.members.flatMap(({ kind, addresses }) => (kind === 'lb' ? addresses : []));
       const dnsNames = [...service, 'lb-1', 'host.docker.internal'];
       const request = asServer(member, dnsNames, [...balancers, plan.apiServiceIp]);
@@ -138,7 +138,7 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       const at = `members/${member.name}/pki`;
       await store.file(`${at}/ca.crt`, ca.cert);
       await store.pair(`${at}/server`, ca, asServer(member));
-      // In labs of containers, this member shows the others as pods.
+      // In labs that run in containers, this component publishes the other components as pods.
       await store.file(`${at}/members.crt`, members.cert);
       await store.file(`${at}/members.key`, members.key);
     },
@@ -194,7 +194,7 @@ function asClient(commonName: string, ...organizations: string[]): CertificateRe
   return { commonName, organizations, usages: ['client'] };
 }
 
-/** Certificates name the member, and loopback for published ports. Members whose driver gives them fixed addresses also get those. */
+/** A serving certificate for the component's name, loopback (for published ports), and any fixed addresses from its driver. */
 function asServer(
   member: PkiMember,
   dnsNames: string[] = [],
@@ -210,7 +210,7 @@ function asServer(
 
 /** Creates the missing files below one folder. Its calls block, because a large lab would otherwise open thousands of files at once. */
 class PkiFolder {
-  /** Of the certificates that were found, before any renewal. */
+  /** The earliest expiry among the existing certificates, before any renewal. */
   readonly expiry = { leavesMs: Number.POSITIVE_INFINITY, authoritiesMs: Number.POSITIVE_INFINITY };
   readonly #folder: string;
   readonly #nowMs: number;

@@ -6,7 +6,7 @@ export interface SchedulerConfiguration {
   readonly extenders?: readonly ExtenderConfig[];
   readonly podInitialBackoffSeconds?: number;
   readonly podMaxBackoffSeconds?: number;
-  /** Percentage of nodes after which the search for fitting ones stops; 0: depends on the cluster's size. */
+  /** Percentage of nodes after which the search for feasible nodes stops. With 0 it depends on the cluster's size. */
   readonly percentageOfNodesToScore?: number;
 }
 
@@ -56,11 +56,11 @@ export interface ExtenderConfig {
   readonly nodeCacheCapable?: boolean;
   /** The extender is only called for pods that request one of these resources. Without any, it is called for all pods. */
   readonly managedResources?: readonly { readonly name: string; readonly ignoredByScheduler?: boolean }[];
-  /** While the extender does not answer, pods are scheduled without it. */
+  /** If true, pods are scheduled without the extender when it does not respond. */
   readonly ignorable?: boolean;
 }
 
-/** The fields that have an effect: `any` for a value, `[x]` for a list of x. */
+/** The known fields of a configuration: `any` for a value, `[x]` for a list of x. */
 export type Shape = 'any' | readonly [Shape] | { readonly [key: string]: Shape };
 
 const named = { name: 'any', weight: 'any' } as const;

@@ -78,7 +78,7 @@ async function start(context: Context): Promise<void> {
   isSynced = true;
   log.info('caches synced', { profiles: profiles.map(({ schedulerName }) => schedulerName) });
 
-  // 5. The leader schedules, and answers questions about its decisions. After losing the lease the member ends.
+  // 5. The leader schedules, and answers questions about its decisions. Losing the lease is fatal.
   const name = flags['leader-elect-resource-name'];
   const onStoppedLeading = () => fatal('leaderelection lost');
   const explain = (key: string) => loop.explain(key);

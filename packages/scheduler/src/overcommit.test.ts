@@ -133,7 +133,7 @@ async function live(steps: readonly Step[], fates: readonly Fate[]): Promise<voi
   stop.abort();
 }
 
-test('K5 SCHED-1 no node is ever over-committed, whatever happens to pods, nodes, watches and bindings', async () => {
+test('K5 SCHED-1 no node is ever overcommitted under random pod and node changes, watch delays and binding failures', async () => {
   const property = fc.asyncProperty(
     fc.array(step, { maxLength: 60 }),
     fc.array(fate, { minLength: 1, maxLength: 12 }),

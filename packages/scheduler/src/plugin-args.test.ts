@@ -38,13 +38,13 @@ function reasonsOf(
   return cluster.nodes.map((each) => (typeof judge === 'function' ? judge(each)?.reasons[0] : undefined));
 }
 
-suite('the arguments of plugins, as people have them in a KubeSchedulerConfiguration', () => {
+suite('plugin arguments in a KubeSchedulerConfiguration', () => {
   const gpus = (name: string, used: number): Placed => [
     node(name, { extra: { 'example.com/gpu': '4' } }),
     pod(`on-${name}`, { requests: { 'example.com/gpu': String(used) } }),
   ];
 
-  test('DefaultPreemption compares as many nodes as asked, and checks its numbers', () => {
+  test('DefaultPreemption compares the configured number of nodes, and validates its arguments', () => {
     const search = { minCandidateNodesPercentage: 1, minCandidateNodesAbsolute: 5 };
     assert.deepEqual(profileWith('DefaultPreemption', search).preemption, search);
     const none = { minCandidateNodesPercentage: 0, minCandidateNodesAbsolute: 0 };
@@ -69,7 +69,7 @@ suite('the arguments of plugins, as people have them in a KubeSchedulerConfigura
     assert.deepEqual(scoresOf(['NodeResourcesFit', { scoringStrategy }], pod('q'), nodes), [0, 0, 0]);
   });
 
-  test('the weights of resources count', () => {
+  test('resource weights affect the score', () => {
     const nodes: Placed[] = [
       [node('cpu-free', { cpu: '4', memory: '4Gi' }), pod('a', { cpu: '0.1', memory: '3Gi' })],
       [node('memory-free', { cpu: '4', memory: '4Gi' }), pod('b', { cpu: '3', memory: '0.1Gi' })],
@@ -93,7 +93,7 @@ suite('the arguments of plugins, as people have them in a KubeSchedulerConfigura
       assert.deepEqual(reasonsOf(['NodeResourcesFit', args], wanted, nodes), [undefined]);
   });
 
-  test('addedAffinity holds for every pod', () => {
+  test('addedAffinity applies to every pod', () => {
     const matchExpressions = [{ key: 'disk', operator: 'In', values: ['ssd'] }];
     const addedAffinity = {
       requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
@@ -103,7 +103,7 @@ suite('the arguments of plugins, as people have them in a KubeSchedulerConfigura
     assert.deepEqual(found, [undefined, "node(s) didn't match scheduler-enforced node affinity"]);
   });
 
-  test('defaultConstraints spread the pods of a Service that have none of their own', () => {
+  test("defaultConstraints spread a Service's pods that have no constraints of their own", () => {
     const constraint = { maxSkew: 1, topologyKey: 'kubernetes.io/hostname' };
     const args = {
       defaultingType: 'List',
@@ -122,7 +122,7 @@ suite('the arguments of plugins, as people have them in a KubeSchedulerConfigura
     ]);
   });
 
-  test('hardPodAffinityWeight makes the required affinity of existing pods count more or not at all', () => {
+  test("hardPodAffinityWeight sets the weight of existing pods' required affinity", () => {
     const podAffinityTerm = {
       topologyKey: 'kubernetes.io/hostname',
       labelSelector: { matchLabels: { app: 'web' } },
@@ -143,19 +143,19 @@ suite('the arguments of plugins, as people have them in a KubeSchedulerConfigura
   for (const [what, [name, args], message] of [
     ['a misspelt argument', ['NodeAffinity', { affinity: {} }], /unknown field "affinity" of NodeAffinity/],
     [
-      'constraints beside those of the system',
+      'defaultConstraints with defaultingType System',
       ['PodTopologySpread', { defaultConstraints: [{ maxSkew: 1 }] }],
       /when .defaultingType is System/,
     ],
     [
-      'a ratio without its shape',
+      'RequestedToCapacityRatio without a shape',
       ['NodeResourcesFit', { scoringStrategy: { type: 'RequestedToCapacityRatio' } }],
       /at least one point/,
     ],
   ] as const)
-    test(`${what} is refused`, () => assert.throws(() => profileWith(name, args), message));
+    test(`${what} is rejected`, () => assert.throws(() => profileWith(name, args), message));
 
-  test('plugins that are part of the queue and of the binding may be named', () => {
+  test('the built-in queue and bind plugins can be named in a configuration', () => {
     const plugins: ProfileConfig['plugins'] = {
       queueSort: { enabled: [{ name: 'PrioritySort' }] },
       bind: { enabled: [{ name: 'DefaultBinder' }] },

@@ -48,7 +48,7 @@ interface PluginKind {
 const weights: Shape = [{ name: 'any', weight: 'any' }];
 const points: Shape = [{ utilization: 'any', score: 'any' }];
 
-/** The arguments that each of upstream's plugins has. Without `make` they change nothing here. */
+/** The arguments of each upstream plugin. Those without `make` are accepted but have no effect. */
 const KINDS: Readonly<Record<string, PluginKind>> = {
   NodeResourcesFit: {
     shape: {
@@ -107,7 +107,7 @@ const KINDS: Readonly<Record<string, PluginKind>> = {
   DynamicResources: { shape: { filterTimeout: 'any', bindingTimeout: 'any' } },
 };
 
-/** The configured plugins by name. Throws where an argument is not what its plugin understands. */
+/** The configured plugins by name. Throws if an argument is invalid. */
 export function configuredPlugins({ pluginConfig = [] }: ProfileConfig): Map<string, ConfiguredPlugin> {
   const configured = new Map<string, ConfiguredPlugin>();
   for (const { name, args = {} } of pluginConfig) {

@@ -14,7 +14,7 @@ const names = (config?: ProfileConfig) => {
   };
 };
 
-test("without a configuration every rule is on, with upstream's weights", () => {
+test("without a configuration every plugin is enabled, with upstream's weights", () => {
   const { filters, scores } = names();
   assert.deepEqual(filters, [
     'NodeUnschedulable',
@@ -44,7 +44,7 @@ test("without a configuration every rule is on, with upstream's weights", () => 
   ]);
 });
 
-test('plugins are turned off and on by extension point, weights are changed', () => {
+test('plugins can be enabled, disabled and weighted for each extension point', () => {
   const { filters, scores } = names({
     plugins: {
       filter: { disabled: [{ name: 'NodePorts' }] },
@@ -55,7 +55,7 @@ test('plugins are turned off and on by extension point, weights are changed', ()
   assert.deepEqual(scores, ['ImageLocality:7']);
 });
 
-test('a configuration file is read as upstream writes it', async () => {
+test("reads a configuration file in upstream's format", async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'scheduler-'));
   const file = path.join(folder, 'config.yaml');
   await writeFile(
@@ -99,5 +99,5 @@ for (const [name, config, message] of [
     /unknown scoringStrategy "X"/,
   ],
 ] as const) {
-  test(`${name} is refused at the start`, () => assert.throws(() => buildProfile(config), message));
+  test(`${name} is rejected at startup`, () => assert.throws(() => buildProfile(config), message));
 }

@@ -20,7 +20,7 @@ export const defaultPlugins: PluginRegistry = {
 
 export const DEFAULT_SCHEDULER_NAME = 'default-scheduler';
 const PREEMPTION = 'DefaultPreemption';
-/** Upstream's plugins whose work is not a rule here: the queue and the binding do it for every pod. */
+/** Upstream plugins that are built into the scheduler here instead of being filter or score plugins. */
 const BUILT_IN = new Set([PREEMPTION, 'PrioritySort', 'SchedulingGates', 'DefaultBinder']);
 
 /** The plugins for one scheduler name: the defaults without the disabled ones, plus the enabled ones, in the order of the configuration. */

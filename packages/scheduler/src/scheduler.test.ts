@@ -49,7 +49,7 @@ async function setUp(options: Partial<SchedulerOptions> = {}) {
   return { advice, clock, client, stop, run, bindings, messages, scheduled, rest };
 }
 
-test('a pod without a node is bound at once, with an event as upstream words it', async () => {
+test('an unscheduled pod is bound at once, with the same event as upstream', async () => {
   const { clock, client, stop, run, bindings, messages } = await setUp();
   client.seed(Node, newNode('node-1'));
   run();
@@ -62,7 +62,7 @@ test('a pod without a node is bound at once, with an event as upstream words it'
   stop.abort();
 });
 
-test('a pod that fits nowhere is told why, in an event and its condition', async () => {
+test('an unschedulable pod gets the reason in an event and in its condition', async () => {
   const { clock, client, stop, run, bindings, messages, scheduled, rest } = await setUp();
   const taints = [{ key: 'dedicated', value: 'db', effect: 'NoSchedule' }];
   client.seed(
@@ -89,7 +89,7 @@ test('a pod that fits nowhere is told why, in an event and its condition', async
   stop.abort();
 });
 
-test('without nodes it says so, and the first node takes the pod at once', async () => {
+test('a pod reports that there are no nodes, and is bound as soon as one joins', async () => {
   const { clock, client, stop, run, bindings, messages } = await setUp();
   run();
   client.seed(Pod, newPod('web'));
@@ -103,14 +103,14 @@ test('without nodes it says so, and the first node takes the pod at once', async
 
 const wakes: [string, Parameters<typeof newNode>[1], Parameters<typeof newPod>[1], (node: Node) => void][] = [
   [
-    'a taint that goes',
+    'a removed taint',
     { spec: { taints: [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }] } },
     {},
     (node) => delete node.spec?.taints,
   ],
   ['uncordoning', { spec: { unschedulable: true } }, {}, (node) => delete node.spec?.unschedulable],
   [
-    'a label that comes',
+    'an added label',
     {},
     { spec: { nodeSelector: { disk: 'ssd' } } },
     (node) => Object.assign(node.metadata.labels ?? {}, { disk: 'ssd' }),
@@ -131,7 +131,7 @@ const wakes: [string, Parameters<typeof newNode>[1], Parameters<typeof newPod>[1
   ],
 ];
 for (const [name, nodeWords, podWords, change] of wakes) {
-  test(`SCHQ-2 ${name} wakes the pods that wait for it at once`, async () => {
+  test(`SCHQ-2 ${name} immediately wakes the pods that wait for it`, async () => {
     const { clock, client, stop, run, bindings } = await setUp();
     client.seed(Node, newNode('node-1', nodeWords));
     run();
@@ -147,7 +147,7 @@ for (const [name, nodeWords, podWords, change] of wakes) {
   });
 }
 
-test('SCHQ-2 free storage that a driver tells late wakes the pods that wait for it', async () => {
+test('SCHQ-2 storage capacity that a driver reports late wakes the pods that wait for it', async () => {
   const { client, stop, run, rest } = await setUp();
   client.seed(Node, newNode('node-1'));
   client.seed(CSIDriver, { metadata: { name: 'disks' }, spec: { storageCapacity: true } });
@@ -195,7 +195,7 @@ test('a pod is nominated for its node while it waits for a volume, until the wai
   stop.abort();
 });
 
-test('SCHQ-2 a pod that ends makes room for one that waits', async () => {
+test('SCHQ-2 a terminated pod makes room for a waiting pod', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   client.seed(Node, newNode('node-1', { cpu: '1' }));
   client.seed(Pod, newPod('old', { cpu: '1', spec: { nodeName: 'node-1' } }));
@@ -225,7 +225,7 @@ test('SCHED-4 pods of another scheduler are left alone; two profiles may run sid
   stop.abort();
 });
 
-test('a gated pod waits until its gates are gone', async () => {
+test('a gated pod waits until its scheduling gates are removed', async () => {
   const { clock, client, stop, run, bindings, messages } = await setUp();
   client.seed(Node, newNode('node-1'));
   run();
@@ -238,7 +238,7 @@ test('a gated pod waits until its gates are gone', async () => {
   stop.abort();
 });
 
-test('more important pods go first', async () => {
+test('higher-priority pods are scheduled first', async () => {
   const { client, stop, run, bindings, rest } = await setUp();
   client.seed(Node, newNode('node-1'));
   for (const [name, priority] of [
@@ -256,7 +256,7 @@ test('more important pods go first', async () => {
   stop.abort();
 });
 
-test('SCHED-3 a binding that is refused frees the place and is tried again after a pause', async () => {
+test('SCHED-3 a rejected binding frees the reserved resources, and is retried after a backoff', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   client.seed(Node, newNode('node-1', { cpu: '1' }));
   client.intercept(failing({ subresource: 'binding' }, errors.internalError(new Error('etcd'))));
@@ -270,10 +270,10 @@ test('SCHED-3 a binding that is refused frees the place and is tried again after
   stop.abort();
 });
 
-test('SCHED-3 a binding nobody answered is looked up, and the place is held meanwhile', async () => {
+test('SCHED-3 after a binding without a response, the pod is reread and its resources stay reserved', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   client.seed(Node, newNode('node-1', { cpu: '1' }));
-  // The binding reaches the server, but its answer is lost and the watch is late.
+  // The binding reaches the server, but the response is lost and the watch is late.
   const bind = client.createSubresource.bind(client);
   client.createSubresource = async (...args) => {
     client.createSubresource = bind;
@@ -288,7 +288,7 @@ test('SCHED-3 a binding nobody answered is looked up, and the place is held mean
   stop.abort();
 });
 
-test('a pod deleted while it waits is forgotten', async () => {
+test('a pod that is deleted while it waits is removed from the queue', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   run();
   client.seed(Pod, newPod('web'));
@@ -300,7 +300,7 @@ test('a pod deleted while it waits is forgotten', async () => {
   stop.abort();
 });
 
-test('pods of one service spread over the nodes, even where that is not the emptiest', async () => {
+test('the pods of a Service spread across nodes, even if one node is emptier', async () => {
   const { client, stop, run, rest } = await setUp();
   client.seed(Service, { metadata: { name: 'web' }, spec: { selector: { app: 'web' } } });
   for (const name of ['a', 'b', 'c'])
@@ -316,7 +316,7 @@ test('pods of one service spread over the nodes, even where that is not the empt
   stop.abort();
 });
 
-test('preemption ends less important pods, and the important one gets their place', async () => {
+test('preemption evicts lower-priority pods, and the preemptor takes their place', async () => {
   const { clock, client, stop, run, bindings, messages } = await setUp();
   client.seed(Node, newNode('node-1', { cpu: '2' }), newNode('node-2', { cpu: '2' }));
   const on = (nodeName: string, priority: number) => ({ cpu: '1', spec: { nodeName, priority } });
@@ -326,7 +326,11 @@ test('preemption ends less important pods, and the important one gets their plac
   client.seed(Pod, newPod('vip', { cpu: '1', spec: { priority: 10 } }));
   await clock.advance(10);
   const victim = client.find(Pod, 'default/low-1');
-  assert.notEqual(victim?.metadata.deletionTimestamp, undefined, 'the least important goes, gracefully');
+  assert.notEqual(
+    victim?.metadata.deletionTimestamp,
+    undefined,
+    'the lowest-priority pod is deleted gracefully',
+  );
   assert.equal(victim?.status?.conditions?.[0]?.reason, 'PreemptionByScheduler');
   assert.equal(client.find(Pod, 'default/vip')?.status?.nominatedNodeName, 'node-1');
   assert.deepEqual(bindings(), []);
@@ -343,7 +347,7 @@ test('preemption ends less important pods, and the important one gets their plac
   stop.abort();
 });
 
-test('300 pods over 50 nodes are placed within a second or two of work', async () => {
+test('300 pods over 50 nodes are scheduled within a few seconds', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   client.seed(Namespace, { metadata: { name: 'default' }, spec: {} });
   for (let i = 0; i < 50; i++)
@@ -360,7 +364,7 @@ test('300 pods over 50 nodes are placed within a second or two of work', async (
   stop.abort();
 });
 
-test('a wait that is not about nodes is explained by its own cause', async () => {
+test('explains why a pod waits when the cause is not a node filter', async () => {
   const { advice, client, stop, run, rest, scheduled } = await setUp({ isGangScheduling: true });
   client.seed(Node, newNode('node-1'));
   client.seed<PodGroup>(PodGroup, {
@@ -385,11 +389,7 @@ test('a wait that is not about nodes is explained by its own cause', async () =>
     volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }],
   });
   const cases: [name: string, spec: Partial<Pod['spec']>, sentence: RegExp][] = [
-    [
-      'gang',
-      { schedulingGroup: { podGroupName: 'two' } },
-      /only together with its group: .* 1 of 2 are there/,
-    ],
+    ['gang', { schedulingGroup: { podGroupName: 'two' } }, /only together with its group: .* 1 of 2 exist/],
     ['groupless', { schedulingGroup: { podGroupName: 'none' } }, /pod group "default\/none" to be created/],
     [
       'gated',

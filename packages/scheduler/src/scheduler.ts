@@ -3,9 +3,9 @@
  * while bindings run in the background.
  * Reads: pods, nodes and what the rules name (caches). Writes: pods/binding, pods/status (PodScheduled, nominatedNodeName), events.
  * Invariants
- *   SCHED-1  what is assumed on a node fits it: checked again at the moment of assuming (K5: never
+ *   SCHED-1  an assumed pod fits its node, which is checked again when it is assumed (K5: never
  *            over-committed)
- *   SCHED-3  a place is held until the binding is seen or known to have failed
+ *   SCHED-3  resources stay reserved until the binding is seen or known to have failed
  *   SCHED-4  only pods whose schedulerName is one of ours are touched
  */
 import { isTerminating, Pod, PodGroup } from '@kubelab/api';
@@ -100,9 +100,9 @@ export class Scheduler {
   #wakeUp: (() => void) | undefined;
   /** The recent decisions, from which `explain` answers. */
   readonly #decisions = new DecisionLog();
-  /** The pods that have a place, and whose volumes and devices are being prepared. */
+  /** Assumed pods whose volumes and devices are being prepared. */
   readonly #preparing = new Set<string>();
-  /** For traces: the write that has brought each version of a waiting pod, and when the present attempt began. */
+  /** For tracing: the writes that caused each version of a waiting pod, and when the current attempt began. */
   readonly #causes = new WeakMap<AnyPod, readonly Cause[]>();
   #attemptMs = 0;
 
@@ -156,7 +156,7 @@ export class Scheduler {
     });
   }
 
-  /** The table for a pod: how its node was chosen or, for a waiting pod, the present verdict of each rule about each node. */
+  /** The table for a pod: how its node was chosen or, for a waiting pod, the current verdict of each rule for each node. */
   explain(key: string): PlacementTable | undefined {
     const pod = this.#pods.get(key);
     const waiting = pod?.spec.nodeName ? undefined : pod;
@@ -333,7 +333,7 @@ export class Scheduler {
     const { nodes, verdicts } = answer;
     if (nodes.length === 0) {
       this.#fail(queued, profile, { nodeCount: cluster.nodes.length, verdicts });
-      // Events during the calls did not find the pod in the queue, so they are made up for here.
+      // The pod was not in the queue during the calls and missed any events, so simulate one now.
       if (this.#changeCount !== changesBefore) this.#queue.moveOn('NodeAdd', this.#deps.clock.monotonic());
       return false;
     }
@@ -353,7 +353,7 @@ export class Scheduler {
     return true;
   }
 
-  /** A node-local rule is checked again for the changed node. Other rules may always accept the pod now. */
+  /** Runs a node-local plugin again for the changed node. For any other plugin, assumes that it may accept the pod now. */
   #mayAccept(plugin: string, info: PodInfo, nodeName: string): boolean {
     const profile = this.#profileOf(info.pod);
     const rule = profile?.filters.find(({ name }) => name === plugin);
@@ -370,7 +370,7 @@ export class Scheduler {
     // Not awaited yet, because devices must be reserved first.
     const nomination = this.#preBinds.some((plugin) => plugin.hasWork?.(pod))
       ? nominate(this.#deps.client, pod, nodeName).catch((err: unknown) =>
-          log.info('pod not nominated', { key, err }),
+          log.info('failed to nominate pod', { key, err }),
         )
       : undefined;
     try {
@@ -389,7 +389,10 @@ export class Scheduler {
       log.warn('binding failed', { key, node: nodeName, err: errorMessage(error) });
       for (const plugin of this.#preBinds)
         await plugin.undo?.(pod).catch((failure: unknown) => {
-          log.warn('an unbound pod keeps its reservations', { key, err: errorMessage(failure) });
+          log.warn('failed to release the reservations of an unbound pod', {
+            key,
+            err: errorMessage(failure),
+          });
         });
       this.#cache.forget(key, pod.metadata.uid);
       this.#queue.moveOn('AssignedPodDelete', clock.monotonic());
@@ -397,7 +400,7 @@ export class Scheduler {
     }
   }
 
-  /** Only if it is still the same pod and still has no node, which the watch may have changed meanwhile. */
+  /** Requeues the pod, unless the watch has shown meanwhile that it was replaced or bound. */
   #retry(queued: QueuedPod, message: string, nominatedNodeName?: string): void {
     const { pod, key } = queued.info;
     const now = this.#pods.get(key);

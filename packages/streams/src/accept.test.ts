@@ -52,7 +52,7 @@ const textOf = (seen: Seen, channel: number) =>
     .map((frame) => frame.text)
     .join('');
 
-test('v5: a closed stdin ends the input, and the output still arrives before the status', async () => {
+test('v5: closing stdin ends the input, and the output still arrives before the status', async () => {
   serve = async (session) => {
     assert.ok(session.stdin !== undefined && session.stdout !== undefined);
     await pipeline(session.stdin, session.stdout, { end: false });
@@ -69,7 +69,7 @@ test('v5: a closed stdin ends the input, and the output still arrives before the
   assert.equal(seen.code, 1000);
 });
 
-test('STREAM-1 the status follows everything written, however much that is', async () => {
+test('STREAM-1 the status is sent after all output, however large', async () => {
   const lots = 'x'.repeat(3_000_000);
   serve = async (session) => {
     session.stdout?.write(lots);
@@ -82,7 +82,7 @@ test('STREAM-1 the status follows everything written, however much that is', asy
   assert.deepEqual(JSON.parse(seen.frames.at(-1)?.text ?? ''), exitStatus(7));
 });
 
-test('STREAM-2 stdin that nobody reads pauses the socket and resumes later', async () => {
+test('STREAM-2 unread stdin pauses the socket until it is read', async () => {
   const piece = Buffer.alloc(64 * 1024, 1);
   let bytes = 0;
   serve = async (session) => {
@@ -97,7 +97,7 @@ test('STREAM-2 stdin that nobody reads pauses the socket and resumes later', asy
   assert.equal(bytes, 40 * piece.length);
 });
 
-test('a resize is told, also when it came before anybody listened', async () => {
+test('a resize is delivered even if it arrived before the handler was set', async () => {
   const sizes: unknown[] = [];
   serve = async (session) => {
     for await (const _ of session.stdin ?? []);
@@ -112,7 +112,7 @@ test('a resize is told, also when it came before anybody listened', async () => 
   assert.deepEqual(sizes, [{ width: 80, height: 24 }]);
 });
 
-test('a client that goes away aborts the session', async () => {
+test('a client disconnect aborts the session', async () => {
   const aborted = new Promise<void>((resolve) => {
     serve = async (session) => session.signal.addEventListener('abort', () => resolve());
   });
@@ -123,20 +123,20 @@ test('a client that goes away aborts the session', async () => {
   await aborted;
 });
 
-test('a size that makes no sense is no size', () => {
+test('an invalid terminal size is ignored', () => {
   for (const text of ['not json', '{}', '{"Width":-1,"Height":1}', '{"Width":"8","Height":1}']) {
     assert.equal(parseResize(Buffer.from(text)), undefined, text);
   }
 });
 
-test('no protocol in common is refused with 400', async () => {
+test('an upgrade without a common protocol is rejected with 400', async () => {
   await assert.rejects(
     talk('stdout=1', ['v9.channel.k8s.io'], () => undefined),
     /400/,
   );
 });
 
-test('streams are asked for in any way that means yes, and typed text may come in text frames', async () => {
+test('any true value in the query requests a stream, and stdin may arrive in text frames', async () => {
   serve = async (session) => {
     assert.ok(session.stdin !== undefined && session.stdout !== undefined);
     await pipeline(session.stdin, session.stdout, { end: false });
@@ -156,7 +156,7 @@ test('streams are asked for in any way that means yes, and typed text may come i
   assert.equal(frames[0], '\u0001typed');
 });
 
-test('channel.k8s.io: success is silent, and a failure is told in plain words', async () => {
+test('channel.k8s.io: success sends nothing, and a failure is sent as plain text', async () => {
   serve = async (session) => {
     session.stdout?.write('done');
     await session.finish(success);

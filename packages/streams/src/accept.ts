@@ -24,7 +24,7 @@ const TUNNEL_PROTOCOL = `SPDY/3.1+${PORT_FORWARD_PROTOCOL}`;
 const CHANNEL_PORT_FORWARD_PROTOCOLS = ['v4.channel.k8s.io', PORT_FORWARD_PROTOCOL];
 const PROTOCOL_HEADER = 'sec-websocket-protocol';
 
-/** It only does handshakes and keeps no connection, so all members of a process can share it. */
+/** This server only performs handshakes and tracks no connections, so all components in a process can share it. */
 const sockets = new WebSocketServer({
   clientTracking: false,
   noServer: true,
@@ -37,13 +37,13 @@ sockets.on('headers', (headers, request) => {
 });
 const chosenProtocols = new WeakMap<IncomingMessage, string>();
 
-/** A client that names none gets plain binary channels. */
+/** A client that offers no protocol gets plain binary channels. */
 function offeredProtocols(request: IncomingMessage): string[] {
   return headerList(request.headers[PROTOCOL_HEADER]);
 }
 
 /**
- * Completes a WebSocket handshake with a protocol that the caller has chosen. The protocol header is hidden from `ws`, because it refuses
+ * Completes a WebSocket handshake with a protocol that the caller has chosen. The protocol header is hidden from `ws`, because it rejects
  * names that contain a slash.
  */
 function acceptWebSocket(
@@ -56,14 +56,14 @@ function acceptWebSocket(
   delete request.headers[PROTOCOL_HEADER];
   return new Promise((resolve) => {
     sockets.handleUpgrade(request, socket, head, resolve);
-    // If `ws` refuses the handshake (invalid key or version), it ends the socket without a callback.
+    // If `ws` rejects the handshake (invalid key or version), it ends the socket without a callback.
     socket.once('close', () => resolve(undefined));
   });
 }
 
 /**
  * Answers an HTTP upgrade with a session, over WebSocket channels or SPDY/3.1 streams, depending on the request. Without a common protocol
- * it refuses the upgrade and returns undefined; kubectl then tries the next protocol by itself.
+ * it rejects the upgrade and returns undefined; kubectl then tries the next protocol by itself.
  */
 export async function acceptRemoteCommand(
   request: IncomingMessage,

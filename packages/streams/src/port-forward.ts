@@ -12,7 +12,7 @@ export type DialPort = (port: number) => Promise<Duplex>;
 
 const PORT_MAX = 65_535;
 const NORMAL_CLOSURE = 1000;
-/** How long the pod may send after the client has ended. kubectl signals a client that has left like one that still reads. */
+/** How long the pod may keep sending after the client has half-closed. With kubectl, a disconnect looks the same as a half-close. */
 const HALF_CLOSED_MS = 3000;
 
 /** Parses `port=80&port=443` or `port=80,443`. Throws with upstream's texts. */

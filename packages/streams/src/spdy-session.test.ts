@@ -17,7 +17,7 @@ let serve: (session: RemoteCommandSession) => Promise<void>;
 /** The server behind the pod's ports, which returns what it receives. */
 const target = createTcpServer({ allowHalfOpen: true }, (socket) => socket.pipe(socket));
 
-/** A server that goes on sending whatever its client does. */
+/** A server that keeps sending regardless of its client. */
 const endless: Duplex = new Duplex({
   read: () => void setTimeout(() => endless.push('tick'), 50),
   write: (_chunk, _encoding, done) => done(),
@@ -67,7 +67,7 @@ function upgrade(
   });
 }
 
-test('STREAM-1 a command over SPDY: streams as kubectl opens them, the status last', async () => {
+test('STREAM-1 a command over SPDY accepts streams as kubectl opens them, and sends the status last', async () => {
   serve = async (session) => {
     const sizes: unknown[] = [];
     session.onResize((size) => sizes.push(size));
@@ -94,7 +94,7 @@ test('STREAM-1 a command over SPDY: streams as kubectl opens them, the status la
   await connection.close();
 });
 
-test('clients before v4 are told a failure as text, and success as nothing', async () => {
+test('clients before v4 get a failure as plain text, and nothing on success', async () => {
   for (const [status, told] of [
     [exitStatus(2), 'command terminated with non-zero exit code: exit status 2'],
     [success, ''],
@@ -109,7 +109,7 @@ test('clients before v4 are told a failure as text, and success as nothing', asy
   await assert.rejects(upgrade('/exec?output=1', ['v9.channel.k8s.io']), /403/);
 });
 
-test('port-forward: many connections at once, and one that fails leaves the others alone', async () => {
+test('port-forward: a failed connection does not affect concurrent ones', async () => {
   const { connection } = await upgrade('/portForward', ['portforward.k8s.io']);
   const talk = (number: number, id: string, words: string) => {
     const stream = forwardedConnection(connection, number, id);
@@ -128,7 +128,7 @@ test('port-forward: many connections at once, and one that fails leaves the othe
   await connection.close();
 });
 
-test('port-forward over plain WebSocket channels: two a port, each begins with its number', async () => {
+test('port-forward over plain WebSocket channels: each port has two channels, which begin with its number', async () => {
   const socket = new WebSocket(`ws://127.0.0.1:${port()}/portForward?port=80&port=81`, ['v4.channel.k8s.io']);
   const channels = new Map<number, Buffer>();
   const echoed = new Promise<void>((resolve) => {
@@ -147,14 +147,14 @@ test('port-forward over plain WebSocket channels: two a port, each begins with i
   socket.close();
 });
 
-test('port-forward: the connection to the pod is closed some seconds after the client has ended its side', async () => {
+test('port-forward: the connection to the pod is closed a few seconds after the client half-closes', async () => {
   const { connection } = await upgrade('/portForward', ['portforward.k8s.io']);
   forwardedConnection(connection, 82, '1').end('GET /').resume();
   await eventually('the pod’s side is closed', () => endless.destroyed, 15_000);
   await connection.close();
 });
 
-test('a WebSocket client that names no protocol gets plain binary channels', async () => {
+test('a WebSocket client that offers no protocol gets plain binary channels', async () => {
   serve = async (session) => {
     session.stdout?.write('hello');
     await session.finish(success);

@@ -65,7 +65,7 @@ export async function spdySession(
   };
 }
 
-/** STREAM-1: the status leaves after all of stdout and stderr. */
+/** STREAM-1: the status is sent after all of stdout and stderr. */
 async function finish(
   connection: SpdyConnection,
   outputs: readonly (SpdyStream | undefined)[],

@@ -19,8 +19,8 @@ export function headerList(header: string | readonly string[] | undefined): stri
 export const PROTOCOL_HEADER = 'x-stream-protocol-version';
 
 /**
- * Answers an upgrade to SPDY/3.1 with the first protocol of `accepted` that the client offers. If there is none, it refuses and returns
- * undefined. Clients that offer no protocol get `fallback`, if there is one.
+ * Answers an upgrade to SPDY/3.1 with the first protocol of `accepted` that the client offers. If there is none, it rejects the
+ * upgrade and returns undefined. Clients that offer no protocol get `fallback`, if there is one.
  */
 export function acceptSpdy(
   request: IncomingMessage,
@@ -43,7 +43,7 @@ export function acceptSpdy(
   return protocol;
 }
 
-/** Sends a plain HTTP response on a socket whose upgrade is refused. */
+/** Rejects an upgrade by sending a plain HTTP response on its socket. */
 export function refuseUpgrade(
   socket: Duplex,
   code: number,

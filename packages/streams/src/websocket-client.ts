@@ -29,7 +29,7 @@ export interface ChannelClient {
   close(): void;
 }
 
-/** Opens a session. If the server refuses the upgrade, rejects with its HTTP status in the message. */
+/** Opens a session. If the upgrade fails, the error message contains the HTTP status. */
 export function connectChannels(url: string, options: ChannelClientOptions): Promise<ChannelClient> {
   const { protocols = CHANNEL_PROTOCOLS, onFrame, ...connection } = options;
   const socket = new WebSocket(url, [...protocols], { ...connection, perMessageDeflate: false });

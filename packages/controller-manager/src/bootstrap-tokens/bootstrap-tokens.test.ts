@@ -19,7 +19,7 @@ const token = (id: string, more: Record<string, string>) => ({
   ),
 });
 
-test('cluster-info is signed with every token for signing, and tokens go when their time is over', async (t) => {
+test('cluster-info is signed with every signing token, and expired tokens are deleted', async (t) => {
   const { client, clock, pass, stop } = await startHarness(
     (deps) => [bootstrapSigner(deps), tokenCleaner(deps)],
     {

@@ -78,7 +78,7 @@ export function approvingController(
     return isOwn ? "Auto approving kubelet serving certificate for the node's own addresses." : undefined;
   }
 
-  /** Returns undefined if the request is not one that the signer signs. */
+  /** Returns undefined if the signer would reject the request. */
   function requestedBy({ spec }: Cached<CertificateSigningRequest>) {
     try {
       const requested = certificateRequestOfPem(Buffer.from(spec.request, 'base64').toString('latin1'));

@@ -11,9 +11,9 @@ import { deleteSeen } from '../shared/writes.ts';
 import { hasCondition } from './state.ts';
 
 const HOUR_MS = 3_600_000;
-/** After the answer of a signer or a refusal. */
+/** How long a request is kept after it was issued, denied or failed. */
 const ANSWERED_MS = HOUR_MS;
-/** Without a decision, and after an approval that no signer has answered. */
+/** How long a request is kept if it is undecided, or approved but not signed. */
 const PENDING_MS = 24 * HOUR_MS;
 
 export function certificateCleaner({ client, informers, clock }: ControllerDeps): ControllerSpec {
@@ -52,7 +52,7 @@ function certificateEnd(base64: string): number {
       ? Number.POSITIVE_INFINITY
       : certificateOfDer(first.bytes).validToDate.getTime();
   } catch {
-    // Signers of other domains may once have stored anything here.
+    // A third-party signer may have stored invalid data here.
     return Number.POSITIVE_INFINITY;
   }
 }

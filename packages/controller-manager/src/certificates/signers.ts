@@ -5,7 +5,7 @@ type Requested = Omit<CertificateRequest, 'publicKey' | 'signatureProblem'>;
 /** The rules of the built-in signers for certificates (upstream: `pkg/apis/certificates` and `pkg/controller/certificates/signer`). */
 export interface Signer {
   readonly name: string;
-  /** The reason why this signer does not sign the request; undefined if it does. */
+  /** The reason why this signer rejects the request; undefined if the request is acceptable. */
   refusal(requested: Requested, usages: readonly string[]): string | undefined;
 }
 
@@ -61,7 +61,7 @@ function areNodes(organizations: readonly string[]): boolean {
   return organizations.length === 1 && organizations[0] === NODES;
 }
 
-/** Kubelets ask for all of these usages, but only keys of RSA can be used for `key encipherment`. */
+/** All of the wanted usages are required except `key encipherment`, which only RSA keys support. */
 function wrongUsages(usages: readonly string[], wanted: readonly string[]): string | undefined {
   const isRight =
     usages.every((usage) => wanted.includes(usage)) &&

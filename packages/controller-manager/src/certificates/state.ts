@@ -12,7 +12,7 @@ export function isDecided(request: Request): boolean {
   return hasCondition(request, 'Approved') || hasCondition(request, 'Denied');
 }
 
-/** The request with one more condition that is true. */
+/** Returns a copy of the request with the condition set to True. */
 export function withCondition(
   request: Request,
   condition: { readonly type: string; readonly reason: string; readonly message: string },

@@ -59,7 +59,7 @@ export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 
     .sort((a, b) => compareText(a.nodeName, b.nodeName));
 }
 
-/** The endpoints in the format of Endpoints. */
+/** Converts the endpoints to the subsets of an Endpoints object. */
 export function dnsSubsets(endpoints: readonly Endpoint[]): EndpointSubset[] {
   if (endpoints.length === 0) return [];
   const addresses = endpoints.map(({ addresses: [ip = ''], nodeName }) => ({ ip, nodeName }));

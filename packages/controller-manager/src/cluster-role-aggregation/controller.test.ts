@@ -4,7 +4,7 @@ import { ClusterRole } from '@kubelab/api';
 import { startHarness } from '../testing/harness.ts';
 import { clusterRoleAggregationController } from './controller.ts';
 
-test('an aggregated role follows the roles it selects, by name and without repeats', async (t) => {
+test('an aggregated role has the rules of the roles it selects, sorted by role name and deduplicated', async (t) => {
   const label = { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' };
   const pods = { apiGroups: [''], resources: ['pods'], verbs: ['get'] };
   const jobs = { apiGroups: ['batch'], resources: ['jobs'], verbs: ['get'] };

@@ -25,7 +25,7 @@ const end = async ({ client, clock, quiet }: Harness, name: string, type = 'Comp
   await quiet();
 };
 
-test('CRJ-1 a Job starts at each schedule time, once, under the name of its minute', async (t) => {
+test('CRJ-1 exactly one Job starts at each scheduled time, named after that minute', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   assert.deepEqual(names(harness), []);
@@ -38,7 +38,7 @@ test('CRJ-1 a Job starts at each schedule time, once, under the name of its minu
   assert.match(status?.active?.[0]?.resourceVersion ?? '', /^\d+$/);
 });
 
-test('CRJ-1 a finished Job is kept until the status has its times, so that it does not run again', async (t) => {
+test('CRJ-1 a finished Job is kept until the status records its times, so that it does not run again', async (t) => {
   const harness = await start({ schedule: '@hourly', successfulJobsHistoryLimit: 0 });
   t.after(harness.stop);
   const { client, pass } = harness;
@@ -52,7 +52,7 @@ test('CRJ-1 a finished Job is kept until the status has its times, so that it do
   assert.ok(client.find(CronJob, 'default/tick')?.status?.lastSuccessfulTime);
 });
 
-test('CRJ-2 Forbid waits for the running one, Replace ends it', async (t) => {
+test('CRJ-2 Forbid waits for the running Job, and Replace deletes it', async (t) => {
   const forbid = await start({ concurrencyPolicy: 'Forbid' });
   t.after(forbid.stop);
   await forbid.pass(3 * MINUTE_MS);
@@ -71,7 +71,7 @@ test('CRJ-2 Forbid waits for the running one, Replace ends it', async (t) => {
   assert.equal(names(replace).length, 1);
 });
 
-test('a Job that somebody made from the CronJob by hand neither counts as active nor holds others up', async (t) => {
+test('a Job created manually from the CronJob does not count as active and does not block other Jobs', async (t) => {
   const harness = await start({ concurrencyPolicy: 'Forbid' });
   t.after(harness.stop);
   const cron = must(harness.client.find(CronJob, 'default/tick'));
@@ -91,7 +91,7 @@ test('a Job that somebody made from the CronJob by hand neither counts as active
   assert.equal(unexpected?.message, 'Saw a job that the controller did not create or forgot: by-hand');
 });
 
-test('a Job takes labels and annotations of the template, and its time in the zone of the schedule', async (t) => {
+test('a Job gets the labels and annotations of the template, and its scheduled time in the time zone of the schedule', async (t) => {
   const metadata = { labels: { app: 'tick' }, finalizers: ['example.com/keep'] };
   const harness = await start({
     schedule: '0 9 * * *',
@@ -108,7 +108,7 @@ test('a Job takes labels and annotations of the template, and its time in the zo
   );
 });
 
-test('ended Jobs beyond the history limits go, oldest first', async (t) => {
+test('finished Jobs beyond the history limits are deleted, oldest first', async (t) => {
   const harness = await start({ successfulJobsHistoryLimit: 1 });
   t.after(harness.stop);
   for (let n = 0; n < 3; n++) {
@@ -118,7 +118,7 @@ test('ended Jobs beyond the history limits go, oldest first', async (t) => {
   assert.equal(names(harness).length, 1);
 });
 
-test('a suspended or unreadable schedule starts nothing and says why', async (t) => {
+test('a suspended CronJob starts no Jobs, and an invalid schedule is reported', async (t) => {
   const suspended = await start({ suspend: true });
   t.after(suspended.stop);
   await suspended.pass(5 * MINUTE_MS);
@@ -143,10 +143,10 @@ const cases: [
   now: string,
   want: string | undefined,
 ][] = [
-  ['not yet', {}, '2026-01-01T10:00:00Z', '2026-01-01T10:00:59Z', undefined],
+  ['nothing is due yet', {}, '2026-01-01T10:00:00Z', '2026-01-01T10:00:59Z', undefined],
   ['due', {}, '2026-01-01T10:00:00Z', '2026-01-01T10:01:00Z', '2026-01-01T10:01:00Z'],
   [
-    'CRJ-3 only the latest of many',
+    'CRJ-3 only the latest of many missed times',
     {},
     '2026-01-01T00:00:00Z',
     '2026-01-03T10:01:30Z',
@@ -167,14 +167,14 @@ const cases: [
     '2026-01-01T08:00:00Z',
   ],
   [
-    'a step from a start on',
+    'a step with a start value',
     { schedule: '0/5 * * * *' },
     '2026-01-01T09:00:00Z',
     '2026-01-01T09:07:00Z',
     '2026-01-01T09:05:00Z',
   ],
   [
-    'a fixed time after the last',
+    'a fixed interval after the last run',
     { schedule: '@every 1h' },
     '2026-01-01T09:10:00Z',
     '2026-01-01T11:30:00Z',
@@ -189,7 +189,7 @@ const cases: [
   ],
 ];
 for (const [name, spec, last, now, want] of cases) {
-  test(`what a schedule has due: ${name}`, () => {
+  test(`finds the due time of a schedule: ${name}`, () => {
     const metadata = {
       name: 'tick',
       namespace: 'default',

@@ -28,7 +28,7 @@ import {
 /** The longest delay of a timer, after which the schedule is checked again. */
 const WAIT_MAX_MS = 3_600_000;
 
-/** What a pass has really written. The status tells this much, even if the rest was refused. */
+/** The writes of a pass that succeeded. The status reflects them even if later writes fail. */
 interface Progress {
   readonly removed: Set<Cached<Job>>;
   started?: Job | undefined;
@@ -139,7 +139,7 @@ export function cronJobController({ client, informers, events, clock }: Controll
         name,
         namespace,
         uid,
-        // The version stays that of the Job's first mention, so that changes of the Job cause no write.
+        // Keep the first recorded version, so that changes to the Job do not cause status writes.
         resourceVersion:
           cron.status?.active?.find((ref) => ref.uid === uid)?.resourceVersion ?? resourceVersion,
       }))

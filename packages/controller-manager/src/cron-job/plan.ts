@@ -29,7 +29,7 @@ export interface CronPlan {
   readonly event?: { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string };
 }
 
-/** Whether the job runs. Those that people made from the CronJob by `kubectl create job --from` do not count. */
+/** Whether the job is running. Jobs created with `kubectl create job --from` do not count. */
 export function isActive(job: CachedJob): boolean {
   return endOf(job) === undefined && job.metadata.annotations?.[INSTANTIATED] !== 'manual';
 }

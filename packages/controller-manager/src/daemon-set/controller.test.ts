@@ -48,7 +48,7 @@ const run = async ({ client, clock, quiet }: Harness) => {
   await quiet();
 };
 
-test('DS-1 every node that fits has one daemon, also one that joins later and one that is unwell', async (t) => {
+test('DS-1 every eligible node runs one daemon pod, including nodes that join later and unhealthy nodes', async (t) => {
   const harness = await start([
     node('a'),
     node('b', [{ key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' }]),
@@ -64,7 +64,7 @@ test('DS-1 every node that fits has one daemon, also one that joins later and on
   assert.deepEqual([status?.desiredNumberScheduled, status?.numberReady, status?.numberAvailable], [3, 3, 3]);
 });
 
-test('conditions that others have written into the status stay there', async (t) => {
+test('conditions that other writers added to the status are preserved', async (t) => {
   const harness = await start([node('a')]);
   t.after(harness.stop);
   const stored = () => harness.client.find(DaemonSet, 'default/agent')?.status;
@@ -77,7 +77,7 @@ test('conditions that others have written into the status stay there', async (t)
   assert.deepEqual(stored()?.conditions, [condition]);
 });
 
-test('DS-1 a node that no longer fits loses its daemon', async (t) => {
+test('DS-1 the daemon pod is deleted from a node that is no longer eligible', async (t) => {
   const harness = await start([node('a', [], { role: 'edge' }), node('b')], {
     nodeSelector: { role: 'edge' },
   });
@@ -93,7 +93,7 @@ test('DS-1 a node that no longer fits loses its daemon', async (t) => {
   assert.deepEqual(targets(harness), ['b']);
 });
 
-test('DS-2 an update replaces working daemons one by one', async (t) => {
+test('DS-2 an update replaces available daemon pods one at a time', async (t) => {
   const harness = await start([node('a'), node('b'), node('c')]);
   t.after(harness.stop);
   await run(harness);
@@ -110,7 +110,7 @@ test('DS-2 an update replaces working daemons one by one', async (t) => {
   assert.equal(harness.client.find(DaemonSet, 'default/agent')?.status?.updatedNumberScheduled, 3);
 });
 
-test('a daemon stays on a node that gets a NoSchedule taint, until an update takes it away', async (t) => {
+test('a daemon pod stays on a node that gets a NoSchedule taint, until an update deletes it', async (t) => {
   const harness = await start([node('a'), node('b')]);
   t.after(harness.stop);
   await run(harness);
@@ -127,7 +127,7 @@ test('a daemon stays on a node that gets a NoSchedule taint, until an update tak
   assert.deepEqual(targets(harness), ['b']);
 });
 
-test('a failed daemon is deleted and made again, but not in a hurry', async (t) => {
+test('a failed daemon pod is deleted and recreated after a delay', async (t) => {
   const harness = await start([node('a')]);
   t.after(harness.stop);
   const [first] = harness.client.objects(Pod);
@@ -145,7 +145,7 @@ test('a failed daemon is deleted and made again, but not in a hurry', async (t) 
   assert.deepEqual(targets(harness), ['a']);
 });
 
-test('DS-4 with maxSurge a node has its old daemon until the new one works', async (t) => {
+test('DS-4 with maxSurge a node keeps its old daemon pod until the new one is available', async (t) => {
   const harness = await start([node('a'), node('b')]);
   t.after(harness.stop);
   harness.client.mutate(DaemonSet, 'default/agent', (set) => {

@@ -4,7 +4,7 @@
  * Writes: pods, controllerrevisions, daemonsets/status.
  * Invariants
  *   DS-1  at most one live daemon of a set on a node; none on a node that does not match
- *   DS-2  an update takes no more working daemons down than maxUnavailable leaves room for
+ *   DS-2  an update deletes no more available daemon pods than maxUnavailable allows
  *   DS-3  at most BURST_PODS_MAX creates and as many deletes per pass
  *   DS-4  with maxSurge a working daemon is only deleted after its successor on the node has become available
  */
@@ -26,7 +26,7 @@ import {
 } from './plan.ts';
 
 const WORKERS = 2;
-/** The API server counts the changes of a template in this annotation, and each pod has the count of its template as a label. */
+/** The API server stores the template's generation in this annotation, and each pod has it as a label. */
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 const POD_GENERATION = 'pod-template-generation';
 
@@ -90,7 +90,7 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
     return restAfter(nodes.list().length, waits.length === 0 ? undefined : Math.min(...waits));
   }
 
-  /** Returns the first error, after everything was tried. */
+  /** Attempts every write, and returns the first error. */
   async function carryOut(set: CachedDaemonSet, plan: DaemonPlan, hash: string): Promise<unknown> {
     const make = (index: number) => {
       const template = templateForNode(set.spec.template, plan.createOn[index] ?? '', hash);

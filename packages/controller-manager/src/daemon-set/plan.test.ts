@@ -15,7 +15,7 @@ const set = (nodeSelector: Record<string, string>): Cached<DaemonSet> => ({
   spec: { selector: {}, template: { spec: { containers: [], nodeSelector } } },
 });
 
-test('DS-3 one pass makes no more daemons than the burst allows, and deletes no more', () => {
+test('DS-3 one pass creates and deletes no more daemon pods than the burst limit', () => {
   assert.equal(planDaemons(set({}), nodes, [], 'hash', 0).createOn.length, BURST_PODS_MAX);
   const daemons = nodes.map(({ metadata: { name } }): CachedPod => {
     return { metadata: meta(`on-${name}`), spec: { containers: [], nodeName: name } };

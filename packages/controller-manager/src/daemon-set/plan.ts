@@ -25,7 +25,7 @@ export const BURST_PODS_MAX = 250;
 const FAILED_AGE_MS = 10_000;
 const NODE_NAME_FIELD = 'metadata.name';
 
-/** Node conditions that do not keep daemons away. */
+/** Daemon pods tolerate the taints of these node conditions. */
 const DAEMON_TOLERATIONS: readonly Toleration[] = [
   { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' },
   { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute' },
@@ -88,7 +88,7 @@ export function targetNode({ spec }: CachedPod): string | undefined {
     ?.values?.[0];
 }
 
-/** `run`: the node needs a daemon · `stay`: an existing one may stay · `never`: there must be none. */
+/** `run`: the node needs a daemon pod. `stay`: an existing pod may stay. `never`: the node must have none. */
 export type Fit = 'run' | 'stay' | 'never';
 
 // #region daemon-fit
@@ -105,7 +105,7 @@ export function fitOf({ spec: { template } }: CachedDaemonSet, node: CachedNode)
 export interface DaemonPlan {
   readonly createOn: readonly string[];
   readonly remove: readonly CachedPod[];
-  /** Those of `remove` that ended by themselves, although daemons should not. */
+  /** The pods in `remove` that have terminated, which daemon pods should never do. */
   readonly ended: readonly CachedPod[];
   /** The time at which a failed daemon may be recreated; undefined if there is none. */
   readonly retryMs?: number;
@@ -220,7 +220,7 @@ function outdated(
   const working: CachedPod[] = [];
   for (const node of nodes) {
     const pod = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation)[0];
-    // An old daemon that may only stay goes too, and has no successor.
+    // On a node with the fit `stay`, an outdated pod is deleted too, and is not replaced.
     const fit = fitOf(set, node);
     if (fit === 'never' || (fit === 'stay' && pod === undefined)) continue;
     const isAvailable = pod !== undefined && msUntilAvailable(pod, minReadySeconds, nowMs) === 0;

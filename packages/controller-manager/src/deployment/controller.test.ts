@@ -48,7 +48,7 @@ const setImage = (client: FakeKubeClient, image: string) =>
     deployment.metadata.generation = (deployment.metadata.generation ?? 0) + 1;
   });
 
-test('a new Deployment makes one ReplicaSet named by its template hash, and tells so', async (t) => {
+test('a new Deployment creates one ReplicaSet named after its template hash, and records an event', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   const { client, events } = harness;
@@ -72,7 +72,7 @@ test('a new Deployment makes one ReplicaSet named by its template hash, and tell
   assert.equal(status?.observedGeneration, get(client).metadata.generation);
 });
 
-test('a new image rolls out through a second set, and at rest nothing is written any more', async (t) => {
+test('a new image rolls out through a second ReplicaSet, and writes stop once the rollout is complete', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   const { client } = harness;
@@ -90,7 +90,7 @@ test('a new image rolls out through a second set, and at rest nothing is written
   assert.deepEqual(client.writes(), []);
 });
 
-test('going back to an old template reuses its set under a new revision', async (t) => {
+test('rolling back to an old template reuses its ReplicaSet with a new revision', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   const { client } = harness;
@@ -109,7 +109,7 @@ test('going back to an old template reuses its set under a new revision', async 
   assert.equal(first?.metadata.annotations?.['deployment.kubernetes.io/revision-history'], '1');
 });
 
-test('Recreate makes nothing new before the last old pod is gone', async (t) => {
+test('Recreate creates no new pods until the last old pod is gone', async (t) => {
   const harness = await startHarness((deps) => [deploymentController(deps), replicaSetController(deps)], {
     gracefulPods: true,
     prepare: (client) => void client.seed(Deployment, web({ strategy: { type: 'Recreate' } })),
@@ -132,7 +132,7 @@ test('Recreate makes nothing new before the last old pod is gone', async (t) => 
   ]);
 });
 
-test('a paused Deployment scales but rolls nothing out, and a resumed one does', async (t) => {
+test('a paused Deployment scales but does not roll out until it is resumed', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   const { client } = harness;
@@ -156,7 +156,7 @@ test('a paused Deployment scales but rolls nothing out, and a resumed one does',
   ]);
 });
 
-test('a rollout that makes no progress is called stuck after its deadline, by time alone', async (t) => {
+test('a stalled rollout is reported after its progress deadline, without any further event', async (t) => {
   const harness = await start({ progressDeadlineSeconds: 60 });
   t.after(harness.stop);
   await harness.pass(65_000);
@@ -165,7 +165,7 @@ test('a rollout that makes no progress is called stuck after its deadline, by ti
   assert.match(progressing?.message ?? '', /^ReplicaSet "web-\w+" has timed out progressing\.$/);
 });
 
-test('a revision of more digits than a number holds is counted on exactly', async (t) => {
+test('a revision beyond the safe integer range is incremented exactly', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   const { client, quiet } = harness;
@@ -182,7 +182,7 @@ test('a revision of more digits than a number holds is counted on exactly', asyn
   );
 });
 
-test('old sets beyond revisionHistoryLimit are deleted', async (t) => {
+test('old ReplicaSets beyond revisionHistoryLimit are deleted', async (t) => {
   const harness = await start({ revisionHistoryLimit: 1 });
   t.after(harness.stop);
   await settleReady(harness);
@@ -197,7 +197,7 @@ test('old sets beyond revisionHistoryLimit are deleted', async (t) => {
   );
 });
 
-test('DEP-1 a name taken by another template is stepped around by collisionCount', async (t) => {
+test('DEP-1 a name collision with another template is resolved by incrementing collisionCount', async (t) => {
   const probe = await start();
   const taken = probe.client.objects(ReplicaSet)[0]?.metadata.name ?? '';
   probe.stop();

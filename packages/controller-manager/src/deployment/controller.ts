@@ -50,7 +50,7 @@ export function deploymentController({ client, informers, events, clock }: Contr
       onOwned(sets, deployments, Deployment, enqueue, (deployment, set) =>
         matcherOf(deployment).matches(set.metadata.labels),
       );
-      // Only the strategy Recreate depends on single pods, because it waits for the end of the last old one.
+      // Only the Recreate strategy depends on individual pods, because it waits until the last old pod is gone.
       pods.addHandler({
         onDelete: (pod) => {
           const set = sets.get(objectKey({ metadata: { ...pod.metadata, name: controllerOf(pod)?.name } }));
@@ -81,7 +81,7 @@ export function deploymentController({ client, informers, events, clock }: Contr
       await allOrThrow(plan.updates.map((draft) => updateSet(deployment, draft)));
       await allOrThrow(plan.forget.map((set) => deleteSeen(client, ReplicaSet, set)));
     } catch (error) {
-      // A conflict ends with the next pass. A refusal may last, and the status has to follow the pods meanwhile.
+      // The next pass resolves a conflict. Other errors may persist, so keep the status up to date meanwhile.
       if (!isStatus(error, 'Conflict')) await writeStatus(deployment, plan.status);
       throw error;
     }
@@ -141,7 +141,9 @@ export function deploymentController({ client, informers, events, clock }: Contr
       ...deployment,
       status: { ...deployment.status, collisionCount },
     });
-    throw new Error(`replica set name ${name} is taken: trying with collisionCount ${collisionCount}`);
+    throw new Error(
+      `replica set name ${name} is already in use: retrying with collisionCount ${collisionCount}`,
+    );
   }
 
   async function updateSet(deployment: CachedDeployment, draft: SetDraft): Promise<void> {

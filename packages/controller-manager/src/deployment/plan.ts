@@ -90,7 +90,7 @@ export function planDeployment(view: DeploymentView, nowMs: number): DeploymentP
   };
 }
 
-/** `fresh` is the ReplicaSet with the Deployment's present template. If there is none, the one to create is returned. */
+/** `fresh` is the ReplicaSet with the Deployment's current template. If there is none, returns the one to create. */
 function planRollingUpdate(
   { deployment }: DeploymentView,
   fresh: SetDraft | undefined,
@@ -99,11 +99,11 @@ function planRollingUpdate(
   const oldSets = old.map((draft) => draft.set);
   if (fresh === undefined)
     return newReplicaSet(deployment, oldSets, newSetReplicas(deployment, 0, totalReplicas(old)));
-  planRolling(deployment, fresh, old); // The fresh set grows by a step, or the old ones shrink.
+  planRolling(deployment, fresh, old); // Scales the new set up by one step, or the old sets down.
   return undefined;
 }
 
-/** The same for the strategy `Recreate`, which makes no new pod before the last old one is gone. */
+/** Like `planRollingUpdate`, for the `Recreate` strategy, which creates no new pod until the last old one is gone. */
 function planRecreate(
   { deployment, podsOf }: DeploymentView,
   fresh: SetDraft | undefined,

@@ -49,7 +49,7 @@ function nextRevision(sets: readonly CachedSet[]): bigint {
   );
 }
 
-/** The set with the Deployment's present template; the oldest one if there are several. */
+/** The set with the Deployment's current template; the oldest one if there are several. */
 export function findNewSet(deployment: CachedDeployment, sets: readonly CachedSet[]): CachedSet | undefined {
   return sets.toSorted(byCreation).find((set) => hasTemplate(set, deployment.spec.template));
 }

@@ -48,19 +48,19 @@ const limitCases: [
   [2, 1, 5, [1, 2]],
 ];
 for (const [replicas, surge, unavailable, [maxSurge, maxUnavailable]] of limitCases) {
-  test(`of ${replicas} replicas maxSurge ${surge} is ${maxSurge} and maxUnavailable ${unavailable} is ${maxUnavailable}`, () => {
+  test(`with ${replicas} replicas, maxSurge ${surge} resolves to ${maxSurge} and maxUnavailable ${unavailable} to ${maxUnavailable}`, () => {
     assert.deepEqual(rolloutLimits(deploymentOf(replicas, surge, unavailable)), { maxSurge, maxUnavailable });
   });
 }
 
-test('the new set takes the room that the surge leaves', () => {
+test('the new ReplicaSet scales up as far as maxSurge allows', () => {
   const deployment = deploymentOf(10, 3, 2);
   assert.equal(newSetReplicas(deployment, 0, 10), 3);
   assert.equal(newSetReplicas(deployment, 3, 13), 3);
   assert.equal(newSetReplicas(deployment, 0, 0), 10);
 });
 
-test('a Deployment that is scaled while no set has its template grows the newest set first', () => {
+test('scaling a Deployment whose template has no ReplicaSet yet grows the newest set first', () => {
   const setOf = (name: string, hour: number) =>
     draftOf({
       metadata: {
@@ -179,7 +179,7 @@ class Rollout {
   }
 }
 
-test('K2 a rollout keeps within maxSurge and maxUnavailable whatever fails on the way, and ends', () => {
+test('K2 a rollout stays within maxSurge and maxUnavailable despite random failures, and completes', () => {
   const share = fc.oneof(
     fc.integer({ min: 0, max: 5 }),
     fc.integer({ min: 0, max: 100 }).map((n) => `${n}%`),

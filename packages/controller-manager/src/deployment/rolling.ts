@@ -51,7 +51,7 @@ function scaleOldDown(deployment: CachedDeployment, fresh: SetDraft, old: readon
   // #endregion
 
   const oldestFirst = old.toSorted((a, b) => byCreation(a.set, b.set));
-  // Pods that do not work are removed first: that costs no availability, and they could block the rollout.
+  // Unavailable pods are removed first: that costs no availability, and they could block the rollout.
   let left = mayGo;
   for (const draft of oldestFirst) {
     const broken = Math.max(0, draft.replicas - availableReplicas(draft));

@@ -39,7 +39,7 @@ export function planScaling(
   if (isRolling(deployment)) scaleProportionally(deployment, fresh === undefined ? old : [...old, fresh]);
 }
 
-/** The set that gets the whole size if at most one is active: that one, or else the new set, or else the latest old one. */
+/** If at most one set is active, the set that gets all replicas: the active one, else the new one, else the latest old one. */
 function activeOrLatest(fresh: SetDraft | undefined, old: readonly SetDraft[]): SetDraft | undefined {
   const all = fresh === undefined ? old : [...old, fresh];
   const active = all.filter((draft) => draft.replicas > 0);
@@ -72,7 +72,7 @@ function scaleProportionally(deployment: CachedDeployment, all: readonly SetDraf
     scaleTo(draft, deployment, Math.max(0, draft.replicas + share));
   }
   const [largest] = order;
-  // The rest from rounding goes to the largest set.
+  // The remainder from rounding goes to the largest set.
   if (largest !== undefined) scaleTo(largest, deployment, Math.max(0, largest.replicas + toAdd - added));
 }
 

@@ -25,7 +25,7 @@ const pod = (name: string, owner?: { apiVersion: string; kind: string }): NewObj
 const start = (prepare: (client: FakeKubeClient) => void) =>
   startHarness((deps) => [disruptionController(deps)], { prepare });
 
-test('bare pods may not be disrupted by a share or a maximum, as nobody says how many there should be', async (t) => {
+test('a percentage or maxUnavailable allows no disruptions of bare pods, because their expected count is unknown', async (t) => {
   const { client, events, stop } = await start((fake) => {
     fake.seed(PodDisruptionBudget, budget({ maxUnavailable: 1 }));
     fake.seed(Pod, pod('a'), pod('b'));
@@ -36,7 +36,7 @@ test('bare pods may not be disrupted by a share or a maximum, as nobody says how
   assert.equal(events[0]?.reason, 'UnmanagedPods');
 });
 
-test('PDB-2 the controller of any kind says by its scale how many pods it wants; one without scale blocks', async (t) => {
+test('PDB-2 the expected pod count comes from the scale subresource of any owner; an owner without one blocks evictions', async (t) => {
   const scaled = { apiVersion: 'apps/v1', kind: 'Deployment' };
   const { client, stop } = await start((fake) => {
     const get = fake.get.bind(fake);

@@ -26,7 +26,7 @@ const cases: [
   [{}, 3, 0, [0, 0]],
 ];
 for (const [spec, ready, expectedCount, [desiredHealthy, disruptionsAllowed]] of cases) {
-  test(`PDB-1 ${JSON.stringify(spec)} with ${ready} ready of ${expectedCount} allows ${disruptionsAllowed}`, () => {
+  test(`PDB-1 ${JSON.stringify(spec)} with ${ready} of ${expectedCount} pods ready allows ${disruptionsAllowed} disruptions`, () => {
     const metadata = {
       name: 'b',
       namespace: 'default',
@@ -52,7 +52,7 @@ for (const [spec, ready, expectedCount, [desiredHealthy, disruptionsAllowed]] of
   });
 }
 
-test('PDB-1 an eviction that was granted and is not seen yet is not granted again', () => {
+test("PDB-1 a granted eviction counts against the budget before the pod's deletion is observed", () => {
   const metadata = { name: 'b', namespace: 'default', uid: 'b', resourceVersion: '1', creationTimestamp: '' };
   const budget = {
     metadata,

@@ -12,7 +12,7 @@ import type { CachedPod } from '../shared/pods.ts';
 export type CachedBudget = Cached<PodDisruptionBudget>;
 type BudgetStatus = NonNullable<PodDisruptionBudget['status']>;
 
-/** If an evicted pod shows no deletion within this time, the eviction is considered failed. */
+/** If an evicted pod is not marked for deletion within this time, the eviction is considered failed. */
 const DELETION_TIMEOUT_MS = 120_000;
 
 export interface BudgetView {
@@ -24,7 +24,7 @@ export interface BudgetView {
   readonly nowText: string;
 }
 
-/** Computes how many pods may be evicted now (PDB-1: an eviction never leads below desiredHealthy). */
+/** Computes how many pods may be evicted now (PDB-1: evictions never take the healthy count below desiredHealthy). */
 export function budgetStatus({ budget, pods, expectedCount, nowMs, nowText }: BudgetView): BudgetStatus {
   const disruptedPods = stillDisrupted(budget, pods, nowMs);
   const alive = pods.filter((pod) => !isPodTerminal(pod) && pod.metadata.deletionTimestamp === undefined);

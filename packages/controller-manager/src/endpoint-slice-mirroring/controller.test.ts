@@ -32,7 +32,7 @@ const addresses = (client: FakeKubeClient) =>
       (slice.endpoints ?? []).map(({ addresses: [ip], conditions }) => [ip, conditions?.ready]),
     );
 
-test('hand-made Endpoints appear as a slice of the Service, follow changes and vanish together', async (t) => {
+test('manually created Endpoints are mirrored to a slice, which is updated and deleted with them', async (t) => {
   const { client, quiet, stop } = await start(undefined);
   t.after(stop);
   assert.deepEqual(addresses(client), [
@@ -51,7 +51,7 @@ test('hand-made Endpoints appear as a slice of the Service, follow changes and v
   assert.deepEqual(addresses(client), []);
 });
 
-test('EPM-1 Endpoints of a Service with a selector, or whose writer keeps slices, are not mirrored', async (t) => {
+test('EPM-1 Endpoints are not mirrored if the Service has a selector or their writer manages its own slices', async (t) => {
   for (const [selector, labels] of [
     [{ app: 'web' }, {}],
     [undefined, { 'endpoints.kubernetes.io/managed-by': 'cluster-dns-controller' }],
@@ -63,7 +63,7 @@ test('EPM-1 Endpoints of a Service with a selector, or whose writer keeps slices
   }
 });
 
-test('the last Endpoints of a Service that loses its selector are mirrored', async (t) => {
+test('the remaining Endpoints of a Service whose selector is removed are mirrored', async (t) => {
   const { client, quiet, stop } = await start(
     { app: 'web' },
     { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' },

@@ -3,7 +3,7 @@
  * only use slices.
  * Reads: endpoints, services, endpointslices (cache). Writes: endpointslices.
  * Invariants
- *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose writer keeps slices itself
+ *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose writer manages its own slices
  */
 import {
   type Endpoint,
@@ -28,7 +28,7 @@ const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const MANAGER = 'endpointslicemirroring-controller.k8s.io';
 const SKIP_MIRROR = 'endpointslice.kubernetes.io/skip-mirror';
 const KEPT_BY = 'endpoints.kubernetes.io/managed-by';
-/** It writes slices too. Endpoints that it made in earlier versions lack the label SKIP_MIRROR. */
+/** This controller writes its own slices. Endpoints that earlier versions of it created lack the SKIP_MIRROR label. */
 const CLUSTER_DNS = 'cluster-dns-controller';
 const ADDRESSES_MAX = 1000;
 const BY_NAME = 'mirrored';
@@ -96,7 +96,7 @@ function isMirrored(source: Cached<Endpoints>, service: Cached<Service> | undefi
 type MirrorSlice = NewObject<EndpointSlice> & { metadata: { name: string } };
 
 /**
- * Makes one slice for each subset and address family. The names are derived from both, so that the same Endpoints always give the same
+ * Builds one slice for each subset and address family. The names are derived from both, so that the same Endpoints always give the same
  * slices.
  */
 function mirror(source: Cached<Endpoints>): MirrorSlice[] {

@@ -77,7 +77,7 @@ const ready = (client: FakeKubeClient) =>
 
 const sortedTexts = (texts: (string | undefined)[]) => texts.toSorted((a = '', b = '') => (a < b ? -1 : 1));
 
-test('ready, unready, ending and ended pods each count as upstream counts them', async (t) => {
+test('ready, unready, terminating and terminated pods get the same endpoint conditions as upstream', async (t) => {
   const { client, stop } = await start({}, [
     { name: 'a', ip: '10.244.0.1' },
     { name: 'b', ip: '10.244.0.2', ready: false },
@@ -105,7 +105,7 @@ test('ready, unready, ending and ended pods each count as upstream counts them',
   assert.deepEqual([slice?.endpoints?.[0]?.zone, slice?.endpoints?.[0]?.nodeName], ['z1', 'node-1']);
 });
 
-test('ready endpoints carry hints as trafficDistribution asks for them', async () => {
+test('ready endpoints have the hints that trafficDistribution requests', async () => {
   const zone = { forZones: [{ name: 'z1' }] };
   const cases: readonly (readonly [string | undefined, object | undefined])[] = [
     [undefined, undefined],
@@ -135,7 +135,7 @@ test('publishNotReadyAddresses makes every address ready', async (t) => {
   assert.deepEqual(ready(client), ['10.244.0.2']);
 });
 
-test('a named port that differs from pod to pod makes a slice for each number', async (t) => {
+test('a named port that differs between pods gets one slice for each port number', async (t) => {
   const { client, stop } = await start({}, [
     { name: 'a', ip: '10.244.0.1', port: 8080 },
     { name: 'b', ip: '10.244.0.2', port: 9090 },
@@ -148,7 +148,7 @@ test('a named port that differs from pod to pod makes a slice for each number', 
   );
 });
 
-test('a pod that stops being ready is out of both forms at once, and a deleted Service leaves nothing', async (t) => {
+test('an unready pod is updated in both Endpoints and EndpointSlices, and deleting the Service removes both', async (t) => {
   const { client, quiet, stop } = await start({}, [{ name: 'a', ip: '10.244.0.1' }]);
   t.after(stop);
   client.mutate(Pod, 'default/a', (pod) => {
@@ -162,7 +162,7 @@ test('a pod that stops being ready is out of both forms at once, and a deleted S
   assert.equal(client.objects(EndpointSlice).length + client.objects(Endpoints).length, 0);
 });
 
-test('a Service without pods has one empty slice, one without selector none', async (t) => {
+test('a Service without pods has one empty slice, and a Service without a selector has none', async (t) => {
   const empty = await start({}, []);
   t.after(empty.stop);
   assert.deepEqual(
@@ -182,7 +182,7 @@ test('a Service without pods has one empty slice, one without selector none', as
   assert.equal(client.objects(EndpointSlice).length + client.objects(Endpoints).length, 0);
 });
 
-test('a slice is updated, and not replaced, when its ports change and when its last pod goes', async (t) => {
+test('a slice is updated, not replaced, when its ports change and when its last pod is deleted', async (t) => {
   const { client, quiet, stop } = await start({}, [{ name: 'a', ip: '10.244.0.1' }]);
   t.after(stop);
   const slices = () =>
@@ -199,7 +199,7 @@ test('a slice is updated, and not replaced, when its ports change and when its l
   assert.deepEqual(slices(), [[uid, []]]);
 });
 
-test('the pods of a deleted node get no more traffic, unless unready ones are wanted', async (t) => {
+test('the pods of a deleted node get no more traffic, unless publishNotReadyAddresses is set', async (t) => {
   for (const publishNotReadyAddresses of [false, true]) {
     const { client, quiet, stop } = await start({ publishNotReadyAddresses }, [
       { name: 'a', ip: '10.244.0.1' },
@@ -212,7 +212,7 @@ test('the pods of a deleted node get no more traffic, unless unready ones are wa
   }
 });
 
-test('EPS-1 EPS-2 slices follow any churn of pods, hold at most 100 each, and rest when nothing changes', () => {
+test('EPS-1 EPS-2 slices track random pod churn, hold at most 100 endpoints each, and are not rewritten without a change', () => {
   const podArb = fc.record({
     id: fc.integer({ min: 0, max: 399 }),
     ready: fc.boolean(),

@@ -1,9 +1,9 @@
 /**
- * EndpointSlice controller — keeps the slices of a Service with a selector: the addresses of its pods, and whether they can receive
+ * EndpointSlice controller — maintains the slices of a Service with a selector: the addresses of its pods, and whether they can receive
  * traffic.
  * Reads: services, pods, nodes, endpointslices (cache). Writes: endpointslices.
  * Invariants
- *   EPS-1  at most ENDPOINTS_MAX endpoints a slice
+ *   EPS-1  at most ENDPOINTS_MAX endpoints per slice
  *   EPS-2  the name of a new slice is derived from the Service and a number, so that an outdated cache cannot create the
  *          same slice twice
  */
@@ -48,7 +48,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
   const slices = informers.of(EndpointSlice);
   indexByNode(pods);
   const triggerTimes = new TriggerTimes();
-  /** Service → why it has no hints that it asks for; '' when it has them. */
+  /** For each Service, the last reported reason why it has no topology hints; '' if it has them. */
   const toldProblems = new Map<ObjectKey, string>();
   const serviceKeyOf = (slice: CachedSlice) =>
     objectKey({ metadata: { namespace: slice.metadata.namespace, name: serviceNameOf(slice) } });
@@ -96,7 +96,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
     return restAfter(endpointPods.length);
   }
 
-  /** Says once whether a Service has the hints that it asks for. */
+  /** Records an event when the topology hints of a Service become enabled or disabled. */
   function tellHints(service: CachedService, key: ObjectKey, problem: string): void {
     if (toldProblems.get(key) === problem) return;
     toldProblems.set(key, problem);
@@ -106,8 +106,8 @@ export function endpointSliceController({ client, informers, events }: Controlle
   }
 
   /**
-   * A node that comes or goes concerns the Services of its pods. Each zone's share of the cluster's CPU determines the hints of Services
-   * that request them.
+   * Adding or deleting a node affects the Services of its pods. It also changes each zone's share of the cluster's CPU, which
+   * determines topology hints.
    */
   function watchNodes(enqueue: Enqueue): void {
     const factsOf = ({ metadata, status }: DeepReadonly<Node>) => [
@@ -190,7 +190,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
   }
 }
 
-/** Other annotations stay; a change without a known time takes the old one away. */
+/** Preserves other annotations. If the time is unknown, the old trigger time is removed. */
 function withTriggerTime(
   { metadata }: CachedSlice,
   time: string | undefined,

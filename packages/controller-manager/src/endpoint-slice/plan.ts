@@ -77,7 +77,7 @@ export function planSlices(
   const taken = new Set(slices.map((slice) => slice.metadata.name));
   const create: SlicePlan['create'][number][] = [];
   for (const content of homeless) {
-    // One update takes the place of a deletion and a creation.
+    // Reuse a slice that would be deleted: one update replaces a delete and a create.
     const slice = [...remove].find(({ addressType }) => addressType === content.addressType);
     if (slice === undefined) {
       create.push({ ...content, name: freeName(service, taken) });
@@ -124,7 +124,7 @@ function planGroup(
 
 type Group = SliceContent & { readonly endpoints: Endpoint[] };
 
-/** The shares of the zones, if the Service requests hints by them; see `topology.ts`. */
+/** Each zone's share of the cluster's CPU, if the Service requests topology hints. See `topology.ts`. */
 export interface ZoneShares {
   readonly shares: ReadonlyMap<string, number> | undefined;
 }
@@ -163,7 +163,7 @@ function wantedGroups(
   return { groups, hintProblem };
 }
 
-/** Gives the ready endpoints of one family their zones, or none of them; answers why. */
+/** Sets zone hints on all ready endpoints of one family. If that is impossible, sets none and returns the reason. */
 function hintByZones(
   endpoints: readonly Endpoint[],
   shares: ReadonlyMap<string, number> | undefined,

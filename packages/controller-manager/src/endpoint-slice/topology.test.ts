@@ -19,7 +19,7 @@ const repeat = (zone: string, count: number) => Array.from({ length: count }, ()
 const countsOf = (zones: readonly string[]) =>
   Object.fromEntries([...Map.groupBy(zones, (zone) => zone)].map(([zone, list]) => [zone, list.length]));
 
-test('zones count by the CPU of their ready workers', () => {
+test('zones are weighted by the CPU of their Ready worker nodes', () => {
   const shares = zoneShares([
     node('b'),
     node('a', '8'),
@@ -56,14 +56,14 @@ test('a zone with too few endpoints borrows from one with more, within the limit
   };
   assert.deepEqual(zones([...repeat('a', 3), ...repeat('b', 3)]), { a: 3, b: 3 });
   assert.deepEqual(zones(repeat('a', 6)), { a: 3, b: 3 });
-  // Endpoints where no node is ready serve the zones that have some.
+  // Endpoints in a zone without Ready nodes are assigned to the other zones.
   assert.deepEqual(zones([...repeat('c', 2), ...repeat('a', 2)]), { a: 2, b: 2 });
   assert.equal(zones(['a']), `${NO_HINTS.endpoints} (1 endpoints, 2 zones)`);
   assert.equal(zones(['a', 'a', 'b']), `${NO_HINTS.overload} (3 endpoints, 2 zones)`);
   assert.equal(zones(['a', 'b', undefined, 'a']), NO_HINTS.zone);
 });
 
-test('no zone is left below its minimum, whatever the cluster looks like', () => {
+test('no zone gets fewer endpoints than its minimum, in random clusters', () => {
   const zone = fc.constantFrom('a', 'b', 'c', 'd');
   const cpus = fc.uniqueArray(fc.tuple(zone, fc.integer({ min: 1, max: 64 })), {
     selector: ([name]) => name,

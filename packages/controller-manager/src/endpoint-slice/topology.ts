@@ -11,7 +11,7 @@ const ZONE = 'topology.kubernetes.io/zone';
 const CONTROL_PLANE = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];
 const ANNOTATIONS = ['service.kubernetes.io/topology-aware-hints', 'service.kubernetes.io/topology-mode'];
 
-/** Why there are no hints, in upstream's words. */
+/** Upstream's messages for why there are no hints. */
 export const NO_HINTS = {
   nodes: 'Insufficient Node information: allocatable CPU or zone not specified on one or more nodes',
   endpoints: 'Insufficient number of endpoints',
@@ -44,10 +44,10 @@ export function zoneShares(nodes: readonly Cached<Node>[]): ReadonlyMap<string, 
 
 export type HintedZones =
   | { readonly zones: readonly string[] }
-  /** Which of the limits stands in the way. */
+  /** The reason why hints cannot be allocated. */
   | { readonly problem: string };
 
-/** The zone that each ready endpoint is assigned to. Endpoints are given by their own zone. The same input always has the same result. */
+/** Assigns each ready endpoint to a zone. `endpointZones` has the zone in which each endpoint runs. The result is deterministic. */
 export function allocateZones(
   endpointZones: readonly (string | undefined)[],
   shares: ReadonlyMap<string, number> | undefined,
@@ -69,7 +69,7 @@ export function allocateZones(
   const zones = endpointZones.map((zone = '') => zone);
   const held = new Map<string, number>();
   for (const zone of zones) held.set(zone, (held.get(zone) ?? 0) + 1);
-  /** The number of endpoints that a zone has in excess of its share. For a zone without nodes these are all. */
+  /** The number of endpoints that a zone has in excess of its share. In a zone without nodes, all are in excess. */
   const surplusOf = (zone: string) => (held.get(zone) ?? 0) - (limits.get(zone)?.desired ?? 0);
   for (;;) {
     const all = [...new Set([...held.keys(), ...limits.keys()])].toSorted(

@@ -1,5 +1,5 @@
 /**
- * Endpoints controller — keeps the Endpoints of a Service with a selector, the older form of EndpointSlices with a single object per
+ * Endpoints controller — maintains the Endpoints of a Service with a selector, the older form of EndpointSlices with a single object per
  * Service.
  * Reads: services, pods, endpoints (cache). Writes: endpoints.
  */
@@ -26,8 +26,8 @@ export function endpointsController({ client, informers, events }: ControllerDep
 
   const triggerTimes = new TriggerTimes();
   /**
-   * The uids of Endpoints whose Service was deleted. This has to be remembered, because a user's Endpoints without a Service may as well
-   * be waiting for it.
+   * The uids of Endpoints whose Service was deleted. They must be remembered, because user-created Endpoints without a Service may
+   * also belong to a Service that does not exist yet.
    */
   const leftOver = new Map<ObjectKey, string>();
 
@@ -42,8 +42,7 @@ export function endpointsController({ client, informers, events }: ControllerDep
         },
       });
       watchServicesAndPods(services, pods, enqueue);
-      // Also after this controller's own writes, because a pass that began before the cache had the last write may have found nothing to
-      // do.
+      // Requeue after this controller's own writes too, because a pass that read a stale cache may have found nothing to do.
       enqueueSelf(endpoints, enqueue);
     },
     reconcile,

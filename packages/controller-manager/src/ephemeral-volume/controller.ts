@@ -35,7 +35,7 @@ export function ephemeralVolumeController({ client, informers, events }: Control
       };
       pods.addHandler({ onAdd: wake });
       claims.addHandler({
-        // The claim may be a pod's own, or one that was in its way.
+        // The deleted claim may have belonged to a pod, or may have had the name that a pod needs.
         onDelete: ({ metadata: { namespace = '', name } }) => {
           for (const pod of pods.byNamespace(namespace))
             if (name.startsWith(`${pod.metadata.name}-`)) wake(pod);

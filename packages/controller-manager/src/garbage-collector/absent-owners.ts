@@ -2,8 +2,9 @@ import type { OwnerReference } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
 /**
- * Owners that do not exist according to the API server. That can never become wrong, because uids are not used again; the number is limited
- * all the same. Each is kept with its kind, name and namespace: a wrong reference to a live owner must not hurt those that name it rightly.
+ * A bounded cache of owners that the API server reported as missing. Entries never become stale, because uids are not reused. The
+ * key includes the kind, name and namespace, so that an incorrect reference to a live owner does not affect dependents with a
+ * correct one.
  */
 export class AbsentOwners {
   readonly #keys = new Set<string>();

@@ -67,14 +67,14 @@ const remove = async (
   await pass(500);
 };
 
-test('the dependents of a deleted owner go, down to the last grandchild', async (t) => {
+test('the dependents of a deleted owner are deleted recursively', async (t) => {
   const harness = await start({ a: [], b: [ref('a')], c: [ref('b')], other: [] });
   t.after(harness.stop);
   await remove(harness, 'a');
   assert.deepEqual(names(harness.client), ['other']);
 });
 
-test('an owner in another namespace does not count, and that is told; those that name it rightly stay', async (t) => {
+test('a reference to an owner in another namespace is invalid and is reported; dependents with a valid reference stay', async (t) => {
   const stop = new AbortController();
   const harness = await startHarness((deps) => [garbageCollector(deps, { signal: stop.signal })], {
     prepare: (client) => {
@@ -99,19 +99,19 @@ test('an owner in another namespace does not count, and that is told; those that
   );
 });
 
-test('an object whose owner was gone before we started goes too', async (t) => {
+test('an object whose owner was deleted before the collector started is deleted too', async (t) => {
   const { client, stop } = await start({ b: [ref('never-was')], c: [] });
   t.after(stop);
   assert.deepEqual(names(client), ['c']);
 });
 
-test('K3 an owner under the same name with another uid is another owner', async (t) => {
+test("K3 an object with the owner's name but another uid does not count as the owner", async (t) => {
   const { client, stop } = await start({ a: [], b: [ref('a', true, 'uid-of-a-former-a')] });
   t.after(stop);
   assert.deepEqual(names(client), ['a']);
 });
 
-test('K3 with one owner alive the object stays, and forgets the dead ones', async (t) => {
+test('K3 an object with one live owner stays, and its references to deleted owners are removed', async (t) => {
   const harness = await start({ a: [], b: [], c: [ref('a'), ref('b')] });
   t.after(harness.stop);
   await remove(harness, 'a');
@@ -123,7 +123,7 @@ test('K3 with one owner alive the object stays, and forgets the dead ones', asyn
   );
 });
 
-test('K3 an owner of a kind nobody serves counts as alive', async (t) => {
+test('K3 an owner of a kind that is not served counts as alive', async (t) => {
   const { client, pass, stop } = await start({
     b: [{ ...ref('x'), apiVersion: 'example.com/v1', kind: 'Thing' }],
   });
@@ -132,7 +132,7 @@ test('K3 an owner of a kind nobody serves counts as alive', async (t) => {
   assert.deepEqual(names(client), ['b']);
 });
 
-/** A collector that has run for a while when a definition adds a kind, for which ServiceAccounts stand here. */
+/** Adds a kind to a running collector, as a CustomResourceDefinition would. ServiceAccounts stand in for that kind. */
 async function withNewKind(t: TestContext) {
   const stop = new AbortController();
   const harness = await startHarness((deps) => [garbageCollector(deps, { signal: stop.signal })], {
@@ -157,7 +157,7 @@ async function withNewKind(t: TestContext) {
   return { client, pass, owner };
 }
 
-test('a kind is collected as soon as its definition is there, not only after the next periodic discovery', async (t) => {
+test('a new kind is collected as soon as its CRD exists, without waiting for periodic discovery', async (t) => {
   const { client, pass, owner } = await withNewKind(t);
   await pass(500);
   assert.deepEqual(names(client), ['b']);
@@ -166,7 +166,7 @@ test('a kind is collected as soon as its definition is there, not only after the
   assert.deepEqual(names(client), []);
 });
 
-test('an owner that is deleted before its new kind could be listed takes its dependents with it', async (t) => {
+test('dependents are deleted even if their owner is deleted before its new kind is first listed', async (t) => {
   const { client, pass, owner } = await withNewKind(t);
   client.intercept(
     failing({ verb: 'list', resource: 'serviceaccounts' }, errors.serviceUnavailable('down'), 1000),
@@ -178,7 +178,7 @@ test('an owner that is deleted before its new kind could be listed takes its dep
   assert.deepEqual(names(client), []);
 });
 
-test('Orphan lets the dependents go and keeps them', async (t) => {
+test('Orphan keeps the dependents and removes their owner references', async (t) => {
   const harness = await start({ a: [], b: [ref('a')] });
   t.after(harness.stop);
   await remove(harness, 'a', 'Orphan');
@@ -186,7 +186,7 @@ test('Orphan lets the dependents go and keeps them', async (t) => {
   assert.deepEqual(harness.client.find(ConfigMap, 'default/b')?.metadata.ownerReferences ?? [], []);
 });
 
-test('Foreground deletes the dependents first; one that does not block is not waited for', async (t) => {
+test('Foreground deletes the dependents first, and does not wait for those without blockOwnerDeletion', async (t) => {
   const harness = await start({ a: [], b: [ref('a')], c: [ref('a', false)] });
   t.after(harness.stop);
   harness.client.mutate(ConfigMap, 'default/b', (object) => {
@@ -199,7 +199,7 @@ test('Foreground deletes the dependents first; one that does not block is not wa
   assert.deepEqual(names(harness.client), []);
 });
 
-test('two that own each other do not wait for each other for ever', async (t) => {
+test('two objects that own each other do not deadlock', async (t) => {
   const harness = await start({ a: [ref('b')], b: [ref('a')] });
   t.after(harness.stop);
   await remove(harness, 'a', 'Foreground');
@@ -207,7 +207,7 @@ test('two that own each other do not wait for each other for ever', async (t) =>
   assert.deepEqual(names(harness.client), []);
 });
 
-test('GC-1 K3 random owner graphs: nothing with a live owner is deleted, nothing whose owners are all gone stays', async () => {
+test('GC-1 K3 in random owner graphs, an object is deleted exactly when all its owners are gone', async () => {
   const index = fc.integer({ min: 0, max: 7 });
   const graph = fc.array(
     fc.array(fc.tuple(index, fc.boolean(), fc.integer({ min: 0, max: 9 })), { maxLength: 3 }),

@@ -4,9 +4,9 @@
  * Writes: deletions, ownerReferences, the finalizers `foregroundDeletion` and `orphan`.
  * Invariants
  *   GC-1  the dependents of a uid are exactly the nodes that name it as an owner
- *   K3 nothing is deleted while the API server knows one of its owners under the uid it names; a kind that
+ *   K3 nothing is deleted while one of its owners exists in the API server with the referenced uid; a kind that
  *         cannot be
- *         looked up counts as an owner that lives
+ *         looked up counts as a live owner
  */
 import {
   isStatus,
@@ -33,7 +33,7 @@ const WORKERS = 20;
 const DISCOVERY = 'discovery';
 const DISCOVERY_PERIOD_MS = 60_000;
 const DISCOVERY_RETRY_MS = 10_000;
-/** Definitions often come many at a time, and one discovery finds all of them. */
+/** CustomResourceDefinitions are often created in batches, and one delayed discovery finds all of them. */
 const DISCOVERY_DELAY_MS = 250;
 const SYNC_RETRY_MS = 200;
 const UNLISTED_OWNER_RETRY_MS = 1000;
@@ -94,13 +94,13 @@ export function garbageCollector(
     const areThere = owners.every((owner) => owner !== undefined && owner.state !== 'waits-for-dependents');
     if (areThere && strange.length === 0) return done;
     if (owners.includes(undefined) && isStillListing()) return { requeueAfterMs: SYNC_RETRY_MS };
-    // If an owner is deleted before its kind has been listed, no watch tells of it.
+    // If an owner is deleted before its kind has been listed, no watch event reports the deletion.
     const mayMissOwner = owners.includes(undefined) && !monitors.hasSynced();
     await collect(node);
     return mayMissOwner ? { requeueAfterMs: UNLISTED_OWNER_RETRY_MS } : done;
   }
 
-  /** An owner in another namespace does not count, which nobody would guess from the deletion of the dependent alone. */
+  /** Records an event if the owner is in another namespace, because the deletion of the dependent would otherwise be surprising. */
   function tellIfElsewhere({ apiVersion, kind, name, uid }: Cached<OwnerReference>, node: GraphNode): void {
     const owner = graph.get(uid);
     if (owner?.namespace === undefined || owner.namespace === node.namespace) return;
@@ -234,7 +234,7 @@ export function garbageCollector(
     await ifExists(() => patchSeen(client, node.type, live, { metadata: { finalizers } }));
   }
 
-  /** The present object; undefined if it is gone, or if another object has its name. */
+  /** Reads the object from the API server. Returns undefined if it is gone, or if another object now has its name. */
   async function getLive(node: GraphNode): Promise<KubeObject | undefined> {
     const live = await ifExists(() => client.get(node.type, node));
     if (live?.metadata.uid === node.uid) return live;
@@ -252,7 +252,7 @@ export function garbageCollector(
   }
 }
 
-/** Whether the reference names the object that has its uid: by its kind and name, and from within its namespace. */
+/** Whether the reference matches the kind, name and namespace of the object that has its uid. */
 function isRightlyNamed(
   { apiVersion, kind, name }: Cached<OwnerReference>,
   dependent: GraphNode,

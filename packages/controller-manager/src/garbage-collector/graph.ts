@@ -15,8 +15,10 @@ export interface GraphNode {
 }
 
 /**
- * `live` · `going`: being deleted, independent of its dependents · `waits-for-dependents`: foreground deletion, after its dependents ·
- * `orphans-dependents`: being deleted, after its dependents no longer refer to it
+ * - `live`: not being deleted
+ * - `going`: being deleted, independently of its dependents
+ * - `waits-for-dependents`: in foreground deletion, so it is deleted after its dependents
+ * - `orphans-dependents`: deleted once its dependents no longer refer to it
  */
 export type NodeState = 'live' | 'going' | 'waits-for-dependents' | 'orphans-dependents';
 

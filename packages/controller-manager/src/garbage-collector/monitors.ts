@@ -46,7 +46,7 @@ const SHARED: readonly ResourceType[] = [
 /** These are short-lived or never have owners, so watching them would not be worth the cost. */
 const IGNORED = new Set(['events', 'events.events.k8s.io']);
 
-/** The objects of these resources add others to the API. */
+/** Objects of these resources add new resources to the API. */
 const EXTENDING = new Set([
   'customresourcedefinitions.apiextensions.k8s.io',
   'apiservices.apiregistration.k8s.io',
@@ -56,7 +56,7 @@ interface MonitorsOptions {
   readonly graph: OwnerGraph;
   readonly signal: AbortSignal;
   readonly look: (uids: readonly string[]) => void;
-  /** Called when the API may have other resources than before. */
+  /** Called when the set of served resources may have changed. */
   readonly onApiChange: () => void;
 }
 
@@ -95,7 +95,7 @@ export class Monitors {
     }
   }
 
-  /** Starts watching new resources, follows those whose best version has changed, and drops those that are no longer served. */
+  /** Starts watching new resources, restarts watches whose preferred version changed, and stops those no longer served. */
   follow(served: readonly ServedType[]): void {
     const { graph, look } = this.#options;
     const wanted = new Map(served.filter(isCollectable).map((type) => [qualifiedResource(type), type]));

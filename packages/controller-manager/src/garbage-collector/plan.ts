@@ -1,8 +1,10 @@
 import type { GraphNode } from './graph.ts';
 
 /**
- * The state of an owner according to the API server: `solid` = it exists, with this uid · `absent` = it does not exist, or another object
- * has its name · `waiting` = it is in foreground deletion and waits for its dependents.
+ * The state of an owner according to the API server:
+ * - `solid`: it exists with this uid
+ * - `absent`: it does not exist, or another object has its name
+ * - `waiting`: it is in foreground deletion and waits for its dependents
  */
 export type OwnerVerdict = 'solid' | 'absent' | 'waiting';
 

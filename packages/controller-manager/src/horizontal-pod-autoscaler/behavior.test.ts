@@ -21,7 +21,7 @@ const percent = (value: number, periodSeconds = 60): HPAScalingPolicy => ({
   periodSeconds,
 });
 
-test('without a behavior the replicas at most double, or become four', () => {
+test('without a behavior, scaling up is limited to double the replicas or four, whichever is more', () => {
   const cases = [
     { current: 5, wanted: 7, min: 3, max: 8, want: [7, 'DesiredWithinRange'] },
     { current: 3, wanted: 1, min: 2, max: 8, want: [2, 'TooFewReplicas'] },
@@ -36,7 +36,7 @@ test('without a behavior the replicas at most double, or become four', () => {
   }
 });
 
-test('without a behavior the highest recommendation of the window counts', () => {
+test('without a behavior, the highest recommendation in the stabilization window is used', () => {
   const bounds = { min: 1, max: 100, current: 50 };
   const cases = [
     { minutesAgo: [2, 1], replicas: [4, 5], want: [5, 'ScaleDownStabilized'] },
@@ -53,7 +53,7 @@ test('without a behavior the highest recommendation of the window counts', () =>
   }
 });
 
-test('policies count what has changed within their period, in both directions', () => {
+test('policies take into account the scaling in both directions within their period', () => {
   const changes = [
     { atMs: NOW - 30_000, count: 10 },
     { atMs: NOW - 50_000, count: -2 },
@@ -66,11 +66,17 @@ test('policies count what has changed within their period, in both directions', 
     scaleDown: { policies, selectPolicy, stabilizationWindowSeconds: 0 },
   });
   const cases: readonly (readonly [string, LimitRules['behavior'], number, number, string])[] = [
-    ['20 pods, of which 8 came within the minute', up([pods(20)]), 500, 112, 'ScaleUpLimit'],
-    ['half more than 92', up([percent(50)]), 500, 138, 'ScaleUpLimit'],
-    ['the larger one', up([pods(20), percent(50)]), 500, 138, 'ScaleUpLimit'],
-    ['the smaller one', up([pods(20), percent(50)], 'Min'), 500, 112, 'ScaleUpLimit'],
-    ['nothing is left of the policy', up([pods(5)]), 500, 100, 'ScaleUpLimit'],
+    [
+      'a limit of 20 pods, of which 8 were added in the last minute',
+      up([pods(20)]),
+      500,
+      112,
+      'ScaleUpLimit',
+    ],
+    ['50 % more than 92', up([percent(50)]), 500, 138, 'ScaleUpLimit'],
+    ['the policy with the larger increase', up([pods(20), percent(50)]), 500, 138, 'ScaleUpLimit'],
+    ['the policy with the smaller increase', up([pods(20), percent(50)], 'Min'), 500, 112, 'ScaleUpLimit'],
+    ["the policy's allowance is used up", up([pods(5)]), 500, 100, 'ScaleUpLimit'],
     ['never up', up([pods(20)], 'Disabled'), 500, 100, 'ScaleUpLimit'],
     ['20 pods fewer than 92', down([pods(20)]), 1, 72, 'ScaleDownLimit'],
     ['the larger change', down([pods(20), percent(50)]), 1, 46, 'ScaleDownLimit'],
@@ -91,7 +97,7 @@ test('policies count what has changed within their period, in both directions', 
   }
 });
 
-test('with a behavior both directions may have a window', () => {
+test('with a behavior, each direction can have a stabilization window', () => {
   const recommendations = [
     { atMs: NOW - 2 * MINUTE_MS, replicas: 60 },
     { atMs: NOW - MINUTE_MS, replicas: 140 },

@@ -12,7 +12,7 @@ export interface ScalingHistory {
 }
 
 const HISTORY_MS = 3_600_000;
-/** Without `behavior`, a pass at most doubles the replicas, or makes them four. */
+/** Without `behavior`, one pass scales up to at most twice the replicas, or to four if that is more. */
 const PLAIN_FACTOR = 2;
 const PLAIN_MIN = 4;
 
@@ -34,11 +34,11 @@ export interface Limited {
 
 export interface LimitRules {
   readonly behavior: Cached<HorizontalPodAutoscalerBehavior> | undefined;
-  /** The window for scaling down where `behavior` has none. */
+  /** The stabilization window for scaling down if `behavior` does not set one. */
   readonly downscaleStabilizationMs: number;
 }
 
-/** The history of an autoscaler that this process sees for the first time: the present number counts as a recommendation. */
+/** The initial history of an autoscaler. The current replica count is its first recommendation. */
 export function newHistory(currentReplicas: number, nowMs: number): ScalingHistory {
   return { recommendations: [{ atMs: nowMs, replicas: currentReplicas }], changes: [] };
 }
@@ -74,7 +74,7 @@ export function limitReplicas(
   };
 }
 
-/** The API server fills in both sides of a `behavior`. */
+/** The API server defaults both directions of a `behavior`. */
 const NO_RULES: Rules = { policies: [] };
 const READY = { reason: 'ReadyForNewScale', message: 'recommended size matches current size' };
 const STABILIZED_DOWN = {

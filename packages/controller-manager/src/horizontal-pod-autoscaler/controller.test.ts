@@ -37,9 +37,9 @@ const hpa = (spec: Partial<HorizontalPodAutoscalerSpec> = {}): NewObject<Horizon
 });
 
 interface Web extends Harness {
-  /** CPU use of each pod, in thousandths (each requests 100); undefined if there is no metrics API. */
+  /** CPU usage of each pod in millicores (each requests 100); undefined if there is no metrics API. */
   load: number | undefined;
-  /** The answers of the APIs for custom and external metrics, by path. */
+  /** The responses of the custom and external metrics APIs, by path. */
   readonly figures: Map<string, readonly string[]>;
   readonly replicas: () => number | undefined;
   readonly condition: (type: string) => string | undefined;
@@ -138,7 +138,7 @@ async function start(spec: Partial<HorizontalPodAutoscalerSpec> = {}, replicas =
   });
 }
 
-test('more load means more replicas, as fast as the rules allow; less load is waited out for five minutes', async (t) => {
+test('scales up as fast as the rules allow, and scales down after five minutes of lower load', async (t) => {
   const web = await start();
   t.after(web.stop);
   web.load = 100;
@@ -164,7 +164,7 @@ test('more load means more replicas, as fast as the rules allow; less load is wa
   assert.equal(web.events.at(-1)?.message.split('reason: ')[1], 'All metrics below target');
 });
 
-test('HPA-1 no more replicas than the maximum, and no more at once than a policy says', async (t) => {
+test('HPA-1 scaling respects maxReplicas and the rate of a policy', async (t) => {
   const policies = [{ type: 'Pods', value: 1, periodSeconds: 60 }];
   const web = await start({ maxReplicas: 3, behavior: { scaleUp: { policies } } });
   t.after(web.stop);
@@ -179,7 +179,7 @@ test('HPA-1 no more replicas than the maximum, and no more at once than a policy
   assert.deepEqual([many.replicas(), many.condition('ScalingLimited')], [3, 'ScaleUpLimit']);
 });
 
-test('HPA-2 without metrics nothing is scaled, and the reason is told', async (t) => {
+test('HPA-2 without metrics nothing is scaled, and the reason is reported', async (t) => {
   const web = await start();
   t.after(web.stop);
   await web.pass(PERIOD_MS);
@@ -197,7 +197,7 @@ test('HPA-2 without metrics nothing is scaled, and the reason is told', async (t
   assert.deepEqual(status?.currentMetrics, [{ type: '' }], 'a metric that failed keeps its place');
 });
 
-test('two autoscalers for the same pods do nothing, and both name the other', async (t) => {
+test('two autoscalers for the same pods do nothing, and each reports the other', async (t) => {
   const web = await start();
   t.after(web.stop);
   await web.client.create(HorizontalPodAutoscaler, {
@@ -215,7 +215,7 @@ test('two autoscalers for the same pods do nothing, and both name the other', as
   }
 });
 
-test('a queue outside of the cluster starts the first replica, and ends the last one', async (t) => {
+test('an external metric scales a workload up from zero and back down to zero', async (t) => {
   const external = { metric: { name: 'queue' }, target: { type: 'AverageValue', averageValue: '10' } };
   const web = await start({ minReplicas: 0, metrics: [{ type: 'External', external }] }, 0);
   t.after(web.stop);
@@ -229,7 +229,7 @@ test('a queue outside of the cluster starts the first replica, and ends the last
   assert.equal(web.replicas(), 0);
 });
 
-test('the use of one container counts alone, and one that the pods do not have is told', async (t) => {
+test('a container metric counts only that container, and a missing container is reported', async (t) => {
   const target = { type: 'Utilization', averageUtilization: 50 };
   const metric = (container: string) => ({
     metrics: [{ type: 'ContainerResource', containerResource: { name: 'cpu', container, target } }],
@@ -253,7 +253,7 @@ test('the use of one container counts alone, and one that the pods do not have i
   );
 });
 
-test('metrics of pods, of an object and from outside the cluster ask for replicas, each in its own way', async () => {
+test('Pods, Object and External metrics each compute the desired replicas', async () => {
   const queue = { metric: { name: 'queue', selector: { matchLabels: { name: 'mail' } } } };
   const shop = {
     describedObject: { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'shop' },
@@ -288,7 +288,7 @@ test('metrics of pods, of an object and from outside the cluster ask for replica
       4,
     ],
     [
-      'the object has enough for three',
+      "the object's value needs three replicas",
       { type: 'Object', object: { ...shop, target: { type: 'AverageValue', averageValue: '10' } } },
       ofObject,
       ['30'],
@@ -302,7 +302,7 @@ test('metrics of pods, of an object and from outside the cluster ask for replica
       4,
     ],
     [
-      'the queue has enough for three',
+      'the queue needs three replicas',
       { type: 'External', external: { ...queue, target: { type: 'AverageValue', averageValue: '10' } } },
       ofQueue,
       ['25'],

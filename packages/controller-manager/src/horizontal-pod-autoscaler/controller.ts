@@ -39,7 +39,7 @@ interface Outcome {
   readonly lastScaleTime?: string;
 }
 type Proposed = { replicas?: number; reason: string; statuses?: MetricStatus[] };
-/** Sets the condition of this type. */
+/** Sets the status condition of this type. */
 type Tell = (type: string, status: 'True' | 'False', reason: string, message: string) => void;
 
 export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerFlags): ControllerSpec {
@@ -58,7 +58,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     watch(enqueue) {
       autoscalers.addHandler({
         onAdd: (hpa) => enqueue(objectKey(hpa)),
-        // A write of the status needs no new pass.
+        // Status updates do not need another pass.
         onUpdate: (old, hpa) => !semanticEqual(old.spec, hpa.spec) && enqueue(objectKey(hpa)),
         onDelete: (hpa) => {
           histories.delete(objectKey(hpa));
@@ -141,7 +141,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     };
   }
 
-  /** The largest number of replicas that a metric asks for; none if that is unclear (HPA-2). */
+  /** The highest replica count that any metric proposes. There is none if failed metrics make it uncertain (HPA-2). */
   async function measureAll(
     hpa: CachedAutoscaler,
     key: ObjectKey,
@@ -183,7 +183,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     };
     let best: Measured | undefined;
     const failures: MetricError[] = [];
-    // kubectl finds the status of a metric by its place in `spec.metrics`, so one that has failed keeps its place.
+    // kubectl matches statuses to `spec.metrics` by index, so a failed metric needs a placeholder.
     const statuses: MetricStatus[] = [];
     const { metrics: specs = [] } = hpa.spec;
     for (const spec of specs) {
@@ -217,7 +217,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     return pods.byNamespace(namespace).filter((pod) => matcher.matches(pod.metadata.labels));
   }
 
-  /** Whether another autoscaler of the namespace scales one of the pods too. */
+  /** Whether another autoscaler in the namespace also selects one of these pods. */
   function isRival(other: ObjectKey, namespace: string, own: readonly CachedPod[]): boolean {
     const selector = selectors.get(other);
     if (selector === undefined || autoscalers.get(other)?.metadata.namespace !== namespace) return false;
@@ -252,7 +252,7 @@ function reasonOf({ name, replicas }: Measured, currentReplicas: number): string
   return replicas > currentReplicas ? `${name} above target` : 'All metrics below target';
 }
 
-/** If the present number is outside of the limits, it is corrected at once, whatever the metrics are. */
+/** If the current replica count is outside the limits, it is corrected at once, regardless of the metrics. */
 function outOfRange({ min, max, current }: Bounds): Proposed | undefined {
   if (current > max) return { replicas: max, reason: 'Current number of replicas above Spec.MaxReplicas' };
   if (current < min) return { replicas: min, reason: 'Current number of replicas below Spec.MinReplicas' };

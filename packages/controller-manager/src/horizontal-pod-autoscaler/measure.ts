@@ -39,7 +39,7 @@ export interface Measured {
 
 export interface TargetView {
   readonly currentReplicas: number;
-  /** The replicas that exist, by the target's status. */
+  /** The number of existing replicas, according to the target's status. */
   readonly existingReplicas: number;
   readonly pods: readonly CachedPod[];
   readonly selector: string;
@@ -50,7 +50,7 @@ export interface TargetView {
 
 export class MetricError extends Error {
   readonly reason: string;
-  /** The message with the metric that failed, for a summary of several. */
+  /** The message prefixed with the failed metric, for the summary of several failures. */
   readonly summary: string;
   constructor(reason: string, summary: string, cause: unknown) {
     super(errorMessage(cause), { cause });
@@ -59,7 +59,7 @@ export class MetricError extends Error {
   }
 }
 
-/** The reasons of events and conditions. */
+/** The reason used in events and conditions, by metric type. */
 const REASONS: Readonly<Record<string, string>> = {
   Resource: 'FailedGetResourceMetric',
   ContainerResource: 'FailedGetContainerResourceMetric',
@@ -149,7 +149,7 @@ async function measureObject(
   const { namespace } = view;
   const read = () => client.object(namespace, describedObject, metric.name, selectorText(metric.selector));
   const { kind, name: object } = describedObject;
-  // The order of these words is upstream's.
+  // The odd word order matches upstream's message.
   const value = await told(`unable to get metric ${metric.name}: ${kind} on ${namespace} ${object}/`, read);
   const { replicas, current } = byTotal(view, value, target);
   const status: MetricStatus = {
@@ -181,7 +181,7 @@ function externalName({ name, selector }: Cached<MetricIdentifier>): string {
   return `external metric ${name}(${printSelector(selector)})`;
 }
 
-/** Puts `what` before the message of an error. */
+/** Prefixes the message of any error with `what`. */
 async function told<T>(what: string, run: () => Promise<T>): Promise<T> {
   try {
     return await run();
@@ -190,7 +190,7 @@ async function told<T>(what: string, run: () => Promise<T>): Promise<T> {
   }
 }
 
-/** How a failure is introduced where several metrics are summed up. */
+/** The prefix of this metric's error in the summary of several failures. */
 function summaryOf({ type, resource, containerResource, object, external }: Cached<MetricSpec>): string {
   if (resource !== undefined) return `failed to get ${resource.name} resource metric value: `;
   if (containerResource !== undefined)

@@ -34,7 +34,7 @@ interface MetricValueList {
 
 const DEFAULT_WINDOW_MS = 60_000;
 const CUSTOM = 'custom.metrics.k8s.io';
-/** The versions of the custom metrics API that this client reads, the best one first. */
+/** The supported versions of the custom metrics API, in order of preference. */
 const CUSTOM_VERSIONS = ['v1beta2', 'v1beta1'];
 
 /** Reads the three metrics APIs through the API server's aggregation layer. */
@@ -98,7 +98,7 @@ export class MetricsClient {
   ): Promise<number> {
     const { group, kind, resource } = await this.#scales.typeOf(described);
     const object = `${resource}${group === '' ? '' : `.${group}`}/${described.name}`;
-    // Metrics of a namespace have a path of their own.
+    // Metrics that describe a namespace use a different path.
     const about = kind === 'Namespace' && group === '' ? 'metrics' : object;
     const path = `namespaces/${namespace}/${about}/${metric}`;
     const { items } = await this.#custom(path, { metricLabelSelector: metricSelector });
@@ -118,7 +118,7 @@ export class MetricsClient {
     try {
       return await this.#get(`/apis/${CUSTOM}/${this.#customVersion}/${path}`, query, 'custom');
     } catch (error) {
-      // Another adapter may have taken its place.
+      // The adapter may have been replaced by one that serves another version.
       this.#customVersion = undefined;
       throw error;
     }

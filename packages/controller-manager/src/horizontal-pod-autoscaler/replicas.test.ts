@@ -7,7 +7,7 @@ const NOW = Date.parse('2026-01-01T00:00:00Z');
 const MINUTE_MS = 60_000;
 
 interface PodCase {
-  /** CPU in thousandths; the pod requests 1000. Undefined: no metric. */
+  /** CPU usage in millicores (the pod requests 1000); undefined if the metric is missing. */
   readonly cpu?: number;
   readonly phase?: string;
   readonly isReady?: boolean;
@@ -55,7 +55,7 @@ function viewOf(cases: readonly PodCase[], limits: Partial<PodView> = {}): PodVi
 const of = (...cpu: readonly (number | undefined)[]): PodCase[] =>
   cpu.map((value) => (value === undefined ? {} : { cpu: value }));
 
-test('replicas for a utilization: what is uncertain makes the change smaller', () => {
+test('unready pods and missing metrics dampen scaling by utilization', () => {
   const cases: readonly (readonly [string, readonly PodCase[], number, number])[] = [
     ['above the target', of(300, 500, 700), 30, 5],
     ['below the target', of(100, 300, 500, 250, 250), 50, 3],
@@ -71,15 +71,15 @@ test('replicas for a utilization: what is uncertain makes the change smaller', (
       4,
     ],
     ['a missing metric counts as full use when scaling down', of(100, undefined, 100), 50, 3],
-    ['which may keep all replicas', of(400, undefined), 50, 2],
+    ['a missing metric may prevent scaling down', of(400, undefined), 50, 2],
     ['a missing metric counts as idle when scaling up', of(1000, undefined), 50, 2],
-    ['a target above the requests raises what a missing metric counts', of(1000, undefined), 200, 2],
+    ['a missing metric counts as the target if that is above the requests', of(1000, undefined), 200, 2],
   ];
   for (const [name, pods, percent, want] of cases)
     assert.equal(replicasByUtilization(viewOf(pods), 'cpu', percent).replicas, want, name);
 });
 
-test('reasons why there is no number of replicas', () => {
+test('reports why a replica count cannot be calculated', () => {
   const unready = viewOf([{ cpu: 300, isReady: false, startedMinutesAgo: 1 }]);
   const stranger = {
     ...viewOf(of(undefined)),
@@ -98,7 +98,7 @@ test('reasons why there is no number of replicas', () => {
   });
 });
 
-test('requests of the pod as a whole are its requests', () => {
+test('pod-level requests take precedence over container requests', () => {
   const view = viewOf(of(500));
   const pods = view.pods.map((pod) => ({
     ...pod,
@@ -108,7 +108,7 @@ test('requests of the pod as a whole are its requests', () => {
   assert.equal(replicasByUtilization({ ...view, pods }, 'cpu', 50, 'web').utilization, 50, 'of a container');
 });
 
-test('the tolerance of each direction decides by itself', () => {
+test('scaling up and scaling down have separate tolerances', () => {
   const up = viewOf(of(120, 120), { toleranceUp: 0.3 });
   assert.equal(replicasByAverage(up, 100).replicas, 2);
   assert.equal(replicasByAverage({ ...up, toleranceUp: 0 }, 100).replicas, 3);
@@ -117,7 +117,7 @@ test('the tolerance of each direction decides by itself', () => {
   assert.equal(replicasByAverage({ ...down, toleranceDown: 0.5 }, 100).replicas, 1);
 });
 
-test('a metric that is no matter of pods multiplies the ready ones, or starts the first', () => {
+test('an Object or External metric multiplies the ready pod count, or scales up from zero', () => {
   const some = viewOf([...of(1, 1), { isReady: false }, { phase: 'Pending' }]);
   assert.equal(replicasByRatio(some, 2), 4);
   assert.equal(replicasByRatio(some, 1.05), 4, 'within the tolerance');

@@ -20,7 +20,7 @@ export interface PodView extends ReplicaLimits {
 
 /** The CPU usage of a pod during its start is not representative of its load. */
 export interface StartPeriods {
-  /** For this long after a pod's start, only what was measured since it became ready counts. */
+  /** For this long after a pod starts, only samples taken since it became ready count. */
   readonly cpuInitializationMs: number;
   /** A pod that became unready within this time after its start counts as never ready. */
   readonly initialReadinessDelayMs: number;
@@ -28,7 +28,7 @@ export interface StartPeriods {
 
 export interface Proposal {
   readonly replicas: number;
-  /** The present usage per pod, in thousandths. */
+  /** The current usage per pod, in thousandths. */
   readonly averageValue: number;
   /** The usage in percent of the requests. */
   readonly utilization?: number;
@@ -76,8 +76,8 @@ export function replicasByAverage(view: PodView, target: number, isCpu = false):
 }
 
 /**
- * For a metric that does not belong to the pods: the replicas change by the same factor as the metric is above or below its target. From
- * zero replicas, which only such a metric can end, the factor itself is their number.
+ * For a metric that does not describe the pods: multiplies the ready pod count by the ratio of the metric to its target. When
+ * scaling up from zero, the ratio itself is the replica count.
  */
 export function replicasByRatio(
   view: Pick<PodView, 'currentReplicas' | 'pods' | 'toleranceUp' | 'toleranceDown'>,
@@ -109,8 +109,8 @@ function replicaCount(exact: number): number {
 }
 
 /**
- * Pods without a value are assumed to use all of their requests if fewer replicas are proposed, and nothing if more are. So the change is
- * the smaller one in case of doubt.
+ * Pods without a metric are assumed to use all of their requests when scaling down, and nothing when scaling up. Missing data
+ * therefore always dampens the change.
  */
 function propose<R extends { readonly ratio: number }>(
   view: PodView,
@@ -152,7 +152,7 @@ interface Groups {
   readonly missing: readonly string[];
 }
 
-/** Throws if no metric counts. */
+/** Throws if there is no usable metric. */
 function group({ pods, metrics, nowMs, start }: PodView, isCpu: boolean): Groups {
   if (pods.length === 0) throw new Error(NO_PODS);
   const known = new Map([...metrics].map(([name, { value }]) => [name, value]));
@@ -183,7 +183,7 @@ function isStarting(pod: CachedPod, metric: PodMetric, periods: StartPeriods, no
   return ready.status === 'False' && startMs + periods.initialReadinessDelayMs > sinceMs;
 }
 
-/** Requests of the pod as a whole take the place of its containers' own. */
+/** Pod-level requests take precedence over the requests of the containers. */
 function requestOf(pod: CachedPod, resource: string, container: string | undefined): number {
   if (container === undefined && Object.keys(pod.spec.resources?.requests ?? {}).length > 0) {
     const request = podRequests(pod)[resource];

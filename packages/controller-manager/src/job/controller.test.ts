@@ -44,7 +44,7 @@ const finish = async (harness: Harness, pod: Pod | undefined, phase: 'Succeeded'
 };
 const condition = (harness: Harness, type: string) => getCondition(status(harness)?.conditions, type);
 
-test('a Job runs parallelism pods at once until completions have succeeded, then says so', async (t) => {
+test('a Job runs up to parallelism pods until completions have succeeded, and then becomes Complete', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   assert.equal(running(harness).length, 2);
@@ -62,7 +62,7 @@ test('a Job runs parallelism pods at once until completions have succeeded, then
   assert(harness.client.objects(Pod).every(({ metadata }) => (metadata.finalizers ?? []).length === 0));
 });
 
-test('JOB-1 the counters take a finished pod only when it needs no finalizer, and Complete waits for them', async (t) => {
+test('JOB-1 a finished pod is counted only after its finalizer is removed, and Complete waits for the counters', async (t) => {
   const seen: string[] = [];
   const harness = await start({ completions: 1, parallelism: 1 });
   t.after(harness.stop);
@@ -78,7 +78,7 @@ test('JOB-1 the counters take a finished pod only when it needs no finalizer, an
   assert.deepEqual([status(harness)?.succeeded, condition(harness, 'Complete')?.status], [1, 'True']);
 });
 
-test('a Job that has failed counts the pods that it stops, one with less parallelism does not', async (t) => {
+test('pods deleted because the Job failed count as failed; pods deleted because parallelism was lowered do not', async (t) => {
   const less = await start({ completions: 10, parallelism: 4 });
   t.after(less.stop);
   less.client.mutate(Job, 'default/sum', (job) => {
@@ -92,7 +92,7 @@ test('a Job that has failed counts the pods that it stops, one with less paralle
   assert.deepEqual([status(late)?.failed, condition(late, 'Failed')?.reason], [2, 'DeadlineExceeded']);
 });
 
-test('a Job that is being deleted neither makes nor deletes pods', async (t) => {
+test('a Job that is being deleted neither creates nor deletes pods', async (t) => {
   const harness = await start({}, (client) =>
     client.mutate(Job, 'default/sum', (job) => {
       job.metadata.finalizers = ['example.com/wait'];
@@ -104,7 +104,7 @@ test('a Job that is being deleted neither makes nor deletes pods', async (t) => 
   assert.equal(running(harness).length, 1);
 });
 
-test('an Indexed Job can become smaller and larger, and forgets what lies beyond its end', async (t) => {
+test('an Indexed Job can be scaled down and up, and drops indexes that are out of range', async (t) => {
   const harness = await start({ completionMode: 'Indexed', completions: 4, parallelism: 4 });
   t.after(harness.stop);
   const resize = async (count: number) => {
@@ -129,7 +129,7 @@ test('a Job that another controller manages is left alone', async (t) => {
   assert.deepEqual([running(harness).length, status(harness)], [0, undefined]);
 });
 
-test('failures are tried again after a growing wait, and too many of them end the Job', async (t) => {
+test('failed pods are retried with exponential backoff, and too many failures fail the Job', async (t) => {
   const harness = await start({ completions: 1, parallelism: 1 });
   t.after(harness.stop);
   await finish(harness, running(harness)[0], 'Failed');
@@ -157,7 +157,7 @@ test('an Indexed Job gives each pod its index and reruns only those that failed'
   assert.deepEqual(running(harness).map(indexOf), [1]);
 });
 
-test('a suspended Job has no pods, counts none of them as failed, and goes on when resumed', async (t) => {
+test('a suspended Job deletes its pods without counting them as failed, and continues when resumed', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   const suspend = async (isSuspended: boolean) => {
@@ -173,7 +173,7 @@ test('a suspended Job has no pods, counts none of them as failed, and goes on wh
   assert.equal(running(harness).length, 2);
 });
 
-test('activeDeadlineSeconds ends a Job by time alone, and its TTL removes it', async (t) => {
+test('activeDeadlineSeconds fails a Job without any further event, and the Job is deleted after its TTL', async (t) => {
   const harness = await start({ activeDeadlineSeconds: 30, ttlSecondsAfterFinished: 60 });
   t.after(harness.stop);
   await harness.pass(31_000);
@@ -184,7 +184,7 @@ test('activeDeadlineSeconds ends a Job by time alone, and its TTL removes it', a
   assert(job === undefined || job.metadata.deletionTimestamp !== undefined);
 });
 
-test('JOB-3 a Job says how it will end at once, and that it has ended when its last pod has', async (t) => {
+test('JOB-3 a Job gets its interim condition at once, and its final condition when its last pod has terminated', async (t) => {
   const harness = await startHarness((deps) => [jobController(deps)], {
     gracefulPods: true,
     prepare: (client) =>
@@ -217,7 +217,7 @@ const exit = async (harness: Harness, pod: Pod | undefined, exitCode: number) =>
   await harness.quiet();
 };
 
-test('a failure policy ends the Job at one exit code and forgives another', async (t) => {
+test('a failure policy fails the Job on one exit code and ignores another', async (t) => {
   const harness = await start({
     parallelism: 1,
     backoffLimit: 0,
@@ -241,7 +241,7 @@ test('a failure policy ends the Job at one exit code and forgives another', asyn
   );
 });
 
-test('with a limit per index one index may fail for good while the others go on', async (t) => {
+test('with backoffLimitPerIndex, one index can fail permanently while the others continue', async (t) => {
   const harness = await start({
     completionMode: 'Indexed',
     parallelism: 3,
@@ -261,7 +261,7 @@ test('with a limit per index one index may fail for good while the others go on'
   assert.equal(condition(harness, 'Failed')?.reason, 'FailedIndexes');
 });
 
-test('a success policy ends the Job when its leader has succeeded', async (t) => {
+test('a success policy completes the Job when its leader index has succeeded', async (t) => {
   const successPolicy = { rules: [{ succeededIndexes: '0', succeededCount: 1 }] };
   const harness = await start({ completionMode: 'Indexed', parallelism: 3, successPolicy });
   t.after(harness.stop);
@@ -321,7 +321,7 @@ test('pods deleted because the Job is suspended do not count as index failures',
   assert.deepEqual(counts, ['0', '0']);
 });
 
-test('JOB-1 a pod that outlives its Job is not held by the finalizer', async (t) => {
+test('JOB-1 the finalizer is removed from a pod that outlives its Job', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   harness.client.removeNow(Job, 'default/sum');
@@ -329,7 +329,7 @@ test('JOB-1 a pod that outlives its Job is not held by the finalizer', async (t)
   assert(harness.client.objects(Pod).every(({ metadata }) => (metadata.finalizers ?? []).length === 0));
 });
 
-test('JOB-1 every finished pod is counted once, whatever write fails on the way and whoever deletes it', async () => {
+test('JOB-1 every finished pod is counted once, despite failed writes and pod deletions', async () => {
   const step = fc.record({ fail: fc.boolean(), broken: fc.constantFrom('none', 'patch', 'update') });
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 12 }), async (steps) => {
@@ -356,7 +356,7 @@ test('JOB-1 every finished pod is counted once, whatever write fails on the way 
   );
 });
 
-test('index ranges read and write each other', () => {
+test('index ranges survive a format and parse round trip', () => {
   fc.assert(
     fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 60 })), (indexes) => {
       const set = new Set(indexes);
@@ -366,6 +366,6 @@ test('index ranges read and write each other', () => {
   assert.equal(rangesText(new Set([0, 2, 3, 4, 9])), '0,2-4,9');
 });
 
-test('two neighbouring indexes are no range', () => {
+test('two consecutive indexes are not formatted as a range', () => {
   assert.equal(rangesText(new Set([0, 1, 3, 4, 5, 7])), '0,1,3-5,7');
 });

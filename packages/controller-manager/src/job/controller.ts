@@ -7,7 +7,7 @@
  *          moves from the list into the counters only after the finalizer is gone
  *   JOB-2  no create or delete while an earlier one of this key is unobserved (expectations)
  *   JOB-3  a job is Complete or Failed only when none of its pods runs any more
- *   JOB-4  a job is not reconciled until the cache has its last written status, which alone counts the pods without a finalizer
+ *   JOB-4  a job is not reconciled until the cache has its last written status, the only record of pods without a finalizer
  */
 import {
   controllerOf,
@@ -55,7 +55,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     matcherOf: ({ spec: { selector } }) =>
       selector === undefined ? nothing : labelSelectorMatcher(selector),
   });
-  /** By UID, the `resourceVersion` that the last status write has replaced. */
+  /** For each Job UID, the `resourceVersion` that the last status write replaced. */
   const replaced = new Map<string, string>();
 
   return {
@@ -111,7 +111,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
   /** Returns the first error. */
   async function writePods(job: CachedJob, plan: JobPlan): Promise<unknown> {
     try {
-      // Pods that the job gives up are free of their finalizer before they are deleted, so that they never count as failed.
+      // Remove the finalizer before deleting surplus pods, so that they never count as failed.
       if (!plan.isFailing) await allOrThrow(plan.remove.filter(isTracked).map(release));
     } catch (error) {
       return error;

@@ -1,6 +1,7 @@
 /**
- * How finished pods get into the counters of a Job (JOB-1). Their uids are listed in `uncountedTerminatedPods`, then their finalizers are
- * removed, then they move from the list into the counters. The indexes of an Indexed Job need no list: a set cannot count one twice.
+ * Counts the finished pods of a Job (JOB-1) in three steps: list their uids in `uncountedTerminatedPods`, remove their finalizers,
+ * and move them from the list into the counters. Indexed Jobs do not list successes, because a set of indexes cannot count a pod
+ * twice.
  */
 import { isPodTerminal, isTerminating, type Job, type JobStatus } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
@@ -11,7 +12,7 @@ import { hasValidIndex, isIndexed } from './indexes.ts';
 /** The finalizer that keeps a finished pod until it is counted (JOB-1). */
 export const TRACKING = 'batch.kubernetes.io/job-tracking';
 
-/** Pods that the list holds at once, so that the status stays small. */
+/** The maximum length of the list, to keep the status small. */
 const LISTED_MAX = 500;
 
 export function isTracked(pod: CachedPod): boolean {
@@ -19,8 +20,8 @@ export function isTracked(pod: CachedPod): boolean {
 }
 
 /**
- * By default a pod that is being deleted counts as failed at once. With a failure policy, or if only failed pods are replaced, its end is
- * awaited.
+ * By default a terminating pod counts as failed at once. With a failure policy or `podReplacementPolicy: Failed`, the Job waits
+ * until the pod has terminated.
  */
 export function replacesOnlyEnded({ spec }: Cached<Job>): boolean {
   return spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined;
@@ -29,7 +30,7 @@ export function replacesOnlyEnded({ spec }: Cached<Job>): boolean {
 export function hasFailed(job: Cached<Job>, pod: CachedPod): boolean {
   if (isPodTerminal(pod)) return pod.status?.phase === 'Failed';
   if (!isTerminating(pod)) return false;
-  // A pod that was never on a node has no kubelet that would report its end.
+  // A pod that was never scheduled has no kubelet to report its termination.
   return !replacesOnlyEnded(job) || (pod.spec.nodeName ?? '') === '';
 }
 
@@ -37,7 +38,7 @@ function countsAsFailed(job: Cached<Job>, pod: CachedPod): boolean {
   return judgeFailure(job, pod).action !== 'Ignore';
 }
 
-/** The finished pods so far: those in the counters, in the list, and those that are in neither yet. */
+/** Counts all finished pods: those in the counters, those in the uncounted list, and those in neither yet. */
 export function tally(job: Cached<Job>, pods: readonly CachedPod[]): { succeeded: number; failed: number } {
   const { succeeded = 0, failed = 0, uncountedTerminatedPods: listed = {} } = job.status ?? {};
   const known = new Set([...(listed.succeeded ?? []), ...(listed.failed ?? [])]);
@@ -65,13 +66,13 @@ export interface Ledger {
 export interface LedgerOptions {
   /** The Job has failed: pods that still run count as failures. */
   readonly isFailing: boolean;
-  /** The Job ends or is deleted: no pod is needed any more. */
+  /** The Job is finishing or being deleted, so it needs no more pods. */
   readonly isOver: boolean;
-  /** Failed pods that are kept until their index has a new pod, which takes over their number of failures. */
+  /** Failed pods that are kept until their index has a new pod, which inherits their failure count. */
   readonly kept: ReadonlySet<CachedPod>;
 }
 
-/** Lists further finished pods, and moves those that are free of their finalizer into the counters. */
+/** Adds newly finished pods to the uncounted list, and moves those whose finalizer is gone into the counters. */
 export function advanceLedger(
   job: Cached<Job>,
   pods: readonly CachedPod[],

@@ -22,7 +22,7 @@ test('JOB-2 does not create again while a create is unobserved', async (t) => {
     },
   });
   t.after(stop);
-  // Only the watch of pods fails; that of Jobs continues.
+  // Only the pod watch fails; the Job watch continues.
   for (const verb of ['watch', 'list'] as const)
     client.intercept(failing({ verb, resource: 'pods' }, undefined, 1000));
   client.dropWatches();

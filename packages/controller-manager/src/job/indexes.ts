@@ -6,7 +6,7 @@ import { judgeFailure } from './failure-policy.ts';
 export const INDEX = 'batch.kubernetes.io/job-completion-index';
 /** Number of earlier failures of this pod's index. */
 export const INDEX_FAILURES = 'batch.kubernetes.io/job-index-failure-count';
-/** Number of those that a failure policy ignores. */
+/** Number of earlier failures that the failure policy ignored. */
 export const INDEX_IGNORED_FAILURES = 'batch.kubernetes.io/job-index-ignored-failure-count';
 
 export function isIndexed(job: Cached<Job>): boolean {
@@ -18,7 +18,7 @@ export function indexOf(pod: CachedPod): number | undefined {
   return text === undefined || !/^\d+$/.test(text) ? undefined : Number(text);
 }
 
-/** Whether the pod counts: an Indexed Job that was made smaller has pods beyond its last index. */
+/** False if the pod's index is out of range, which happens after an Indexed Job is scaled down. */
 export function hasValidIndex(job: Cached<Job>, pod: CachedPod): boolean {
   return !isIndexed(job) || (indexOf(pod) ?? Number.POSITIVE_INFINITY) < (job.spec.completions ?? 0);
 }

@@ -22,25 +22,25 @@ export interface NewPod {
   readonly index?: number;
   /** Only with `backoffLimitPerIndex`: the number of earlier failures of the index. */
   readonly failures?: number;
-  /** The number of those that the failure policy ignores. */
+  /** The number of earlier failures that the failure policy ignored. */
   readonly ignored?: number;
 }
 
 export interface JobPlan {
   readonly create: readonly NewPod[];
   readonly remove: readonly CachedPod[];
-  /** The job has failed, so that the removed pods count as failures. Otherwise the job gives them up itself, and they do not count. */
+  /** If true, the job has failed and the pods in `remove` count as failures. Otherwise they are surplus and do not count. */
   readonly isFailing: boolean;
   /** Finished pods whose finalizer can be removed once `status` is written. */
   readonly release: readonly CachedPod[];
-  /** Counts the pods that are there; `statusAfterWrites` adds those of the plan. */
+  /** Counts the existing pods; `statusAfterWrites` adds the planned changes. */
   readonly status: JobStatus;
   readonly requeueAfterMs?: number;
   /** Conditions that this pass adds: first `SuccessCriteriaMet` or `FailureTarget`, and `Complete` or `Failed` once no pod is left. */
   readonly outcomes: readonly JobOutcome[];
 }
 
-/** Pods that a pass creates or deletes. */
+/** The maximum number of pods that one pass creates or deletes. */
 const PODS_PER_PASS_MAX = 500;
 
 const ENDS: Readonly<Record<string, string>> = { SuccessCriteriaMet: 'Complete', FailureTarget: 'Failed' };
@@ -64,8 +64,8 @@ function trueCondition(job: CachedJob, ...types: readonly string[]): Cached<JobC
 }
 
 /**
- * Plans the next step of a Job that has not finished. Its result is decided as soon as it is clear, but only becomes final when the last
- * pod has ended and is counted (JOB-1, JOB-3).
+ * Plans the next step of an unfinished Job. The result is recorded as soon as it is known, but only becomes final when the last pod
+ * has terminated and is counted (JOB-1, JOB-3).
  */
 export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: number, nowText: string): JobPlan {
   const active = pods.filter(isPodActive);
@@ -169,7 +169,7 @@ function wantedActive(job: CachedJob, succeeded: number, active: number): number
 }
 // #endregion
 
-/** Pods whose index is missing, too high or taken are always removed, then those that have made the least progress. */
+/** Always removes pods with a missing, out-of-range or duplicate index, and then those that have made the least progress. */
 function podsToRemove(
   job: CachedJob,
   active: readonly CachedPod[],
@@ -194,7 +194,7 @@ function podsToRemove(
 interface Demand {
   /** Indexes that have a pod or a result. */
   readonly busy: ReadonlySet<number | undefined>;
-  /** Only with a limit per index, where each index has its own back-off. */
+  /** The last failed pod of each index. Only used with `backoffLimitPerIndex`, where each index has its own backoff. */
   readonly last: ReadonlyMap<number, CachedPod>;
   readonly missing: number;
   readonly nowMs: number;

@@ -1,4 +1,4 @@
-/** When failed pods of a Job are replaced, and what a pod of an index takes over from its predecessor. */
+/** The backoff before a failed pod is replaced, and the failure counts that the replacement inherits. */
 import { isPodTerminal, type Job } from '@kubelab/api';
 import { type Cached, timeMs } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
@@ -56,7 +56,7 @@ function attemptsOf(pod: CachedPod): number {
   return failuresOf(pod) + ignoredFailuresOf(pod);
 }
 
-/** What the next pod of an index has to know, and how long it has to wait. */
+/** The failure counts and the remaining backoff for the next pod of an index. */
 export function afterFailure(
   job: Cached<Job>,
   last: CachedPod | undefined,

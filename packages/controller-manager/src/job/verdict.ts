@@ -19,7 +19,7 @@ export interface Progress {
   readonly nowMs: number;
 }
 
-/** The result of the job if it is clear already, with the conditions checked in upstream's order. */
+/** The result of the job, if it is already known. The conditions are checked in upstream's order. */
 export function verdict(
   job: Cached<Job>,
   pods: readonly CachedPod[],
@@ -75,7 +75,7 @@ function metSuccessRule(job: Cached<Job>, completed: ReadonlySet<number> | undef
   return index < 0 ? undefined : index;
 }
 
-/** Containers that restart in their pod count by their restarts, as long as the pod lives. */
+/** With `restartPolicy: OnFailure`, the container restarts of pending and running pods count against the backoff limit. */
 function hasRestartedTooOften({ spec }: Cached<Job>, pods: readonly CachedPod[]): boolean {
   if (spec.template.spec.restartPolicy !== 'OnFailure') return false;
   const restarts = pods

@@ -17,7 +17,7 @@ const start = (prepare: (client: FakeKubeClient) => void) =>
   startHarness((deps) => [namespaceController(deps)], { gracefulPods: true, prepare });
 const finalizers = (client: FakeKubeClient) => client.find(Namespace, 'shop')?.spec.finalizers ?? [];
 
-test('NS-1 a namespace is emptied, then let go; its neighbours keep theirs', async (t) => {
+test('NS-1 a namespace is emptied and then finalized, and other namespaces are not affected', async (t) => {
   const { client, stop } = await start((fake) => {
     going(fake);
     fake.seed(
@@ -34,7 +34,7 @@ test('NS-1 a namespace is emptied, then let go; its neighbours keep theirs', asy
   );
 });
 
-test('NS-1 a kind that was added just after the end of one namespace is emptied in the next', async (t) => {
+test('NS-1 a kind added just after one namespace was deleted is cleaned up in the next namespace', async (t) => {
   const { client, quiet, stop } = await start(going);
   t.after(stop);
   client.served.push(ServiceAccount);
@@ -44,7 +44,7 @@ test('NS-1 a kind that was added just after the end of one namespace is emptied 
   assert.deepEqual(client.objects(ServiceAccount), []);
 });
 
-test('NS-3 a pod that takes its time keeps the namespace and all else in it, and its end wakes us', async (t) => {
+test('NS-3 a terminating pod blocks the deletion of all other content, and its removal triggers the next pass', async (t) => {
   const { client, pass, stop } = await start((fake) => {
     going(fake);
     fake.seed(ConfigMap, { metadata: { name: 'a', namespace: 'shop' } });
@@ -69,7 +69,7 @@ test('NS-3 a pod that takes its time keeps the namespace and all else in it, and
   assert.deepEqual(finalizers(client), []);
 });
 
-test('NS-2 what cannot be asked keeps the namespace', async (t) => {
+test('NS-2 a discovery failure blocks the deletion of the namespace', async (t) => {
   const { client, pass, stop } = await start((fake) => {
     going(fake);
     fake.intercept(
@@ -88,7 +88,7 @@ test('NS-2 what cannot be asked keeps the namespace', async (t) => {
   assert.deepEqual(finalizers(client), []);
 });
 
-test('every namespace has the default service account and the root CA, also after someone took them away', async (t) => {
+test('every namespace gets the default service account and the root CA, and they are recreated if deleted', async (t) => {
   const { client, quiet, stop } = await startHarness(
     (deps) => [serviceAccountController(deps), rootCaPublisher(deps, { rootCa: 'PEM' })],
     {

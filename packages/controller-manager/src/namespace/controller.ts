@@ -18,14 +18,14 @@ import { deletionStatus, isEmptied } from './plan.ts';
 
 const FINALIZER = 'kubernetes';
 const DISCOVERY_MAX_AGE_MS = 30_000;
-/** The end of a pod triggers the next pass at once. Everything else that takes time is checked at this interval. */
+/** A pod deletion triggers the next pass at once. Other remaining content is polled at this interval. */
 const REMAINING_RETRY_MS = 1_000;
 const POD_GONE_DELAY_MS = 50;
 
 export function namespaceController({ client, informers, clock }: ControllerDeps): ControllerSpec {
   const namespaces = informers.of(Namespace);
   const pods = informers.of(Pod);
-  /** `going` has the uids of the namespaces that took no new objects any more when the discovery began. */
+  /** `going` has the uids of the namespaces that were already terminating when the discovery began. */
   let known:
     | { readonly discovery: Discovery; readonly atMs: number; readonly going: ReadonlySet<string> }
     | undefined;
@@ -60,7 +60,7 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
     },
   };
 
-  /** A discovery from before the namespace's deletion may lack kinds that it holds (NS-1). */
+  /** A discovery result from before the namespace's deletion may lack kinds that the namespace contains (NS-1). */
   async function discoveryFor({ metadata }: Cached<Namespace>): Promise<Discovery> {
     const nowMs = clock.monotonic();
     const isFresh = known?.going.has(metadata.uid) === true && nowMs - known.atMs < DISCOVERY_MAX_AGE_MS;

@@ -1,14 +1,14 @@
 import { formatNetwork, type IpNetwork, networkSize, parseNetwork } from '@kubelab/component-base/ip';
 
-/** Of a large range only so many parts are given: more nodes than any cluster has. */
+/** Limits the number of subnets of a large range. This is more than any cluster has nodes. */
 const PARTS_MAX = 65_536;
 
-/** The pod networks of a cluster: equal parts of one CIDR. It has no state, as the used parts are known from the nodes. */
+/** Divides the cluster CIDR into equal subnets ("parts") for nodes. It keeps no allocation state, because the nodes record it. */
 export class CidrSet {
   readonly #cluster: IpNetwork;
   readonly #partBits: number;
   readonly #partSize: bigint;
-  /** The parts of the networks that were taken at the last call. Parsing all of them for each new node would take seconds. */
+  /** Caches the part ranges of the CIDRs from the last call. Parsing all of them for each new node would take seconds. */
   #parsed = new Map<string, readonly [from: number, to: number]>();
   /** Number of nodes for which the cluster CIDR has room. */
   readonly size: number;
@@ -16,7 +16,7 @@ export class CidrSet {
   /** Throws if the text is not a CIDR, or if the mask does not divide it. */
   constructor(clusterCidr: string, nodeMaskSize: number) {
     const cluster = parseNetwork(clusterCidr);
-    if (cluster === undefined) throw new Error(`--cluster-cidr ${clusterCidr} is no network`);
+    if (cluster === undefined) throw new Error(`--cluster-cidr ${clusterCidr} is not a valid CIDR`);
     const { family, prefixBits, first } = cluster;
     if (nodeMaskSize < prefixBits || nodeMaskSize > (family === 'IPv4' ? 30 : 126)) {
       throw new Error(

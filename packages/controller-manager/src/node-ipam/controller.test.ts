@@ -28,7 +28,7 @@ const start = (nodes: Record<string, string | undefined>, clusterCidr = '10.244.
     },
   );
 
-test('IPAM-1 IPAM-2 each node has a network of its own; those given earlier are kept and avoided', async (t) => {
+test('IPAM-1 IPAM-2 each node gets its own pod CIDR; existing assignments are kept and not reused', async (t) => {
   const { client, quiet, stop } = await start({ a: '10.244.1.0/24', b: undefined, c: undefined });
   t.after(stop);
   const cidrs = () => client.objects(Node).map((node) => node.spec.podCIDR);
@@ -39,7 +39,7 @@ test('IPAM-1 IPAM-2 each node has a network of its own; those given earlier are 
   assert.equal(client.find(Node, 'd')?.spec.podCIDR, '10.244.3.0/24');
 });
 
-test('with two ranges each node has a network of each family', async (t) => {
+test('with dual-stack ranges each node gets a pod CIDR of each family', async (t) => {
   const { client, stop } = await start({ a: undefined, b: undefined }, '10.244.0.0/16,fd00:10:244::/56');
   t.after(stop);
   assert.deepEqual(
@@ -51,7 +51,7 @@ test('with two ranges each node has a network of each family', async (t) => {
   );
 });
 
-test('a full cluster says so and goes on when a node leaves', async (t) => {
+test('an exhausted range is reported, and allocation resumes when a node is deleted', async (t) => {
   const { client, quiet, events, stop } = await start(
     { a: undefined, b: undefined, c: undefined },
     '10.244.0.0/23',
@@ -76,7 +76,7 @@ const cases: [cluster: string, mask: number, taken: string[], want: string | und
   ['fd00:10:244::/56', 64, ['fd00:10:244::/64', '10.244.0.0/24'], 'fd00:10:244:1::/64'],
 ];
 for (const [cluster, mask, taken, want] of cases) {
-  test(`of ${cluster} by /${mask} with [${taken.join(' ')}] taken the next is ${want}`, () => {
+  test(`the next free /${mask} in ${cluster} with [${taken.join(' ')}] taken is ${want}`, () => {
     assert.equal(new CidrSet(cluster, mask).firstFree(taken), want);
   });
 }

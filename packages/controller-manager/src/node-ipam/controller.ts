@@ -67,9 +67,9 @@ export function nodeIpamController(
         return { requeueAfterMs: FULL_RETRY_MS };
       }
       assert(!podCIDRs.some((cidr) => taken.has(cidr)), 'IPAM-1');
-      // No version is named, because others write to a new Node too. The API server refuses to change a network.
+      // The patch has no resourceVersion, because others also write to a new Node. The API server rejects changes to a pod CIDR.
       const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR, podCIDRs } };
-      // The network is taken before the write, so that no other pass chooses it meanwhile.
+      // Reserve the CIDRs before the write, so that no concurrent pass chooses them.
       justGiven.set(name, podCIDRs);
       await client.patch(Node, refOf(node), patch, { type: 'merge' }).catch((error: unknown) => {
         justGiven.delete(name);

@@ -89,7 +89,7 @@ const ready = (client: FakeKubeClient, name: string) =>
 const taints = (client: FakeKubeClient, name: string) =>
   (client.find(Node, name)?.spec.taints ?? []).map(({ key, effect }) => `${key}:${effect}`);
 
-test('a node whose lease stops is Unknown after the grace period, tainted, and nothing happens to the others', async (t) => {
+test('a node that stops renewing its lease becomes Unknown and tainted after the grace period; other nodes are unaffected', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(10_000, 'node-1', 'node-2');
@@ -109,7 +109,7 @@ test('a node whose lease stops is Unknown after the grace period, tainted, and n
   ]);
 });
 
-test('a node that comes back loses its taints', async (t) => {
+test('the taints are removed from a node that recovers', async (t) => {
   const { client, live, clock, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(1_000, 'node-1', 'node-2');
@@ -125,7 +125,7 @@ test('a node that comes back loses its taints', async (t) => {
   assert.equal(ready(client, 'node-2')?.status, 'True');
 });
 
-test('NL-1 after a restart of ours a node has the start-up grace until it first shows life, however old its lease', async (t) => {
+test('NL-1 after a controller restart, a node has the startup grace period until its first heartbeat, however old its lease is', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(STARTUP_GRACE_MS - 2_000, 'node-1');
@@ -134,7 +134,7 @@ test('NL-1 after a restart of ours a node has the start-up grace until it first 
   assert.equal(ready(client, 'node-2')?.status, 'Unknown');
 });
 
-test('NL-1 a new leader gives no start-up grace to a node that renewed its lease while the leader was a standby', async (t) => {
+test('NL-1 a new leader gives no startup grace period to a node that renewed its lease while the leader was on standby', async (t) => {
   const nowMs = new FakeClock().now();
   const renewals = { died: nowMs - 5_000, starting: nowMs - 15_000, 'clock-ahead': nowMs + 60_000 };
   const prepare = (client: FakeKubeClient) => {
@@ -154,7 +154,7 @@ test('NL-1 a new leader gives no start-up grace to a node that renewed its lease
   assert.deepEqual(statuses(), ['Unknown', 'True', 'True']);
 });
 
-test('NL-2 a time in which we saw nothing at all evicts nobody', async (t) => {
+test('NL-2 no pods are evicted after a period in which the controller could not reach the API server', async (t) => {
   const { client, live, pass, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(5_000, 'node-1', 'node-2');
@@ -166,14 +166,14 @@ test('NL-2 a time in which we saw nothing at all evicts nobody', async (t) => {
   assert.equal(ready(client, 'node-2')?.status, 'True');
 });
 
-test('NL-3 with every lease silent but the API server answering, nodes are judged all the same', async (t) => {
+test('NL-3 nodes are marked Unknown if no lease is renewed but the API server responds', async (t) => {
   const { client, pass, stop } = await start(['node-1']);
   t.after(stop);
   for (let second = 0; second < 30; second++) await pass(1_000);
   assert.equal(ready(client, 'node-1')?.status, 'Unknown');
 });
 
-test('pods of a silent node are out of Services at once, evicted by their toleration, and replaced elsewhere', async (t) => {
+test('pods of an unreachable node become unready at once, are evicted when their toleration expires, and are replaced', async (t) => {
   const labels = { app: 'web' };
   const tolerations: Toleration[] = [
     { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 },
@@ -214,7 +214,7 @@ test('pods of a silent node are out of Services at once, evicted by their tolera
 const isTainted = (client: FakeKubeClient, name: string) =>
   taints(client, name).includes('node.kubernetes.io/unreachable:NoExecute');
 
-test('NL-5 nodes that fall silent one after the other, and come back one after the other, lose nothing', async (t) => {
+test('NL-5 no pods are evicted when all nodes go down one by one and come back one by one', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2', 'node-3']);
   t.after(stop);
   const seen: string[] = [];
@@ -233,7 +233,7 @@ test('NL-5 nodes that fall silent one after the other, and come back one after t
   assert.deepEqual(seen, []);
 });
 
-test('NL-5 two dead nodes of three are left within seconds', async (t) => {
+test('NL-5 pods are evicted within seconds when two of three nodes die', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2', 'node-3']);
   t.after(stop);
   await live(3_000, 'node-1', 'node-2', 'node-3');
@@ -244,7 +244,7 @@ test('NL-5 two dead nodes of three are left within seconds', async (t) => {
   );
 });
 
-test('most nodes of ten silent at once are left one by one, slowly', async (t) => {
+test('when most of ten nodes go down at once, they are evicted one by one at a reduced rate', async (t) => {
   const names = Array.from({ length: 10 }, (_, index) => `node-${index}`);
   const { client, live, stop } = await start(names);
   t.after(stop);
@@ -256,7 +256,7 @@ test('most nodes of ten silent at once are left one by one, slowly', async (t) =
   assert(count() >= 1 && count() <= 3, `${count()} of seven`);
 });
 
-test('NL-4 where all nodes are heard seldom a longer silence is nothing, and a dead one is found all the same', async (t) => {
+test('NL-4 the grace period grows if all heartbeats are infrequent, but a dead node is still detected', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2', 'node-3']);
   t.after(stop);
   for (let round = 0; round < 5; round++) {
@@ -275,7 +275,7 @@ test('NL-4 where all nodes are heard seldom a longer silence is nothing, and a d
   assert.deepEqual([isTainted(client, 'node-1'), isTainted(client, 'node-3')], [false, true]);
 });
 
-test('NL-4 where our own requests take long a node has longer, too', async (t) => {
+test("NL-4 the grace period grows if the controller's own requests are slow", async (t) => {
   const { client, clock, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(3_000, 'node-1', 'node-2');
@@ -289,21 +289,21 @@ test('NL-4 where our own requests take long a node has longer, too', async (t) =
   assert.equal(isTainted(client, 'node-2'), true);
 });
 
-test('NL-4 an API server that hung once gives a dead node no more time', () => {
+test('NL-4 a single API server stall does not extend the grace period of a dead node', () => {
   const graceMs = 4_000;
   const heartbeats = new NodeHeartbeats({ graceMs, startupGraceMs: 30_000, nowMs: 0 });
   heartbeats.recordRequestMs(20, 1_000);
-  // Several nodes were asked about at the same time.
+  // Concurrent requests for several nodes count as one stall.
   for (const tookMs of [2_500, 2_400, 2_300]) heartbeats.recordRequestMs(tookMs, 5_000);
   assert.equal(heartbeats.graceMs('node-1', 5_000 + graceMs), graceMs);
   heartbeats.recordRequestMs(20, 5_000 + graceMs);
   assert.equal(heartbeats.graceMs('node-1', 5_000 + graceMs), graceMs);
-  // The second time it is the machine.
+  // A second stall indicates a slow machine.
   heartbeats.recordRequestMs(1_000, 12_000);
   assert.equal(heartbeats.graceMs('node-1', 12_000 + graceMs), 30_000);
 });
 
-test('NL-4 nodes that were dead for some seconds are found as soon the next time, but one that is always late gets more time', () => {
+test("NL-4 a short outage does not extend a node's grace period, but consistently late heartbeats do", () => {
   const graceMs = 4_000;
   const nodes = ['node-1', 'node-2', 'node-3'];
   const heartbeats = new NodeHeartbeats({ graceMs, startupGraceMs: 30_000, nowMs: 0 });
@@ -328,7 +328,7 @@ test('NL-4 nodes that were dead for some seconds are found as soon the next time
   assert.deepEqual(graces(), [15_000, graceMs, graceMs]);
 });
 
-test('a cluster gone dark as a whole evicts nobody', async (t) => {
+test('no pods are evicted when all nodes are unreachable', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(1_000, 'node-1', 'node-2');
@@ -339,7 +339,7 @@ test('a cluster gone dark as a whole evicts nobody', async (t) => {
   }
 });
 
-test('a cordoned node carries the unschedulable taint for as long', async (t) => {
+test('a node has the unschedulable taint while it is cordoned', async (t) => {
   const { client, quiet, stop } = await start(['node-1']);
   t.after(stop);
   const cordon = async (unschedulable: boolean) => {

@@ -1,12 +1,14 @@
 /**
- * Node lifecycle controller — detects nodes that no longer show signs of life, taints them, and takes their pods out of Services.
+ * Node lifecycle controller — detects nodes that have stopped sending heartbeats ("silent" nodes), taints them, and marks their pods
+ * unready.
+ *
  * Reads: nodes, leases, pods (cache). Writes: nodes/status, nodes (taints), pods/status.
  * Invariants
- *   NL-1  until a node has shown a sign of life since this process started, it has the start-up grace period
- *   NL-2  if this process saw no signs of life at all for some time, every node's deadline is extended by that time
- *   NL-3  no node is judged before the API server has answered a recent request
- *   NL-4  a node only counts as silent after several times the longest recent pause of live nodes and of own requests
- *   NL-5  no pod is evicted for silence while all nodes are silent, and afterwards not before each had a whole grace period
+ *   NL-1  a node has the startup grace period until its first heartbeat since this process started
+ *   NL-2  if this process saw no heartbeats at all for some time, every node's deadline is extended by that time
+ *   NL-3  a node is only marked Unknown if the API server has answered a recent request
+ *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
+ *   NL-5  no pod is evicted for silence while all nodes are silent, or within one grace period after such an outage
  */
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod, semanticEqual } from '@kubelab/api';
 import {
@@ -45,8 +47,8 @@ const LEASE_NAMESPACE = 'kube-node-lease';
 const WORKERS = 8;
 
 /**
- * `cacheClient` reads leases, for which upstream's role of this controller has no right. `processStartMs` is the wall-clock time at which
- * this process started, which can be long before it became the leader.
+ * `cacheClient` reads leases, which upstream's role for this controller does not allow. `processStartMs` is the wall-clock time at
+ * which this process started, which can be long before it became the leader.
  */
 export function nodeLifecycleController(
   deps: ControllerDeps,
@@ -106,7 +108,7 @@ export function nodeLifecycleController(
           if (heartbeats.record(name, clock.monotonic(), isSignOfLife)) enqueue(name);
         } else heartbeats.recordContact(clock.monotonic());
       };
-      // The existence of a lease is no sign of life, because it may be as old as the lab.
+      // An existing lease is not a heartbeat, because its last renewal may be arbitrarily old.
       leases.addHandler({
         onAdd: (lease) => renewed(lease, false),
         onUpdate: (_old, lease) => renewed(lease, true),
@@ -125,7 +127,7 @@ export function nodeLifecycleController(
     }
     let nowMs = clock.monotonic();
     const isSuspect = heartbeats.isSuspect(name, nowMs);
-    // Asks the API server several times before a node is judged, which also measures how slow the machine is at the moment.
+    // Query the API server several times before marking a node Unknown. This also measures the current request latency.
     const mayTurnSilent = isSuspect && readiness(seen) === 'True' && heartbeats.isKnownAlive(name);
     if (mayTurnSilent || (isSuspect && heartbeats.msSinceContact(nowMs) > checkIntervalMs)) {
       await readLease(name);
@@ -153,7 +155,7 @@ export function nodeLifecycleController(
     return renewedMs > processStartMs && renewedMs <= clock.now();
   }
 
-  /** After half of its grace period, a node is checked more often, so that the information is recent when it is judged. */
+  /** In the second half of its grace period a node is checked more often, so that the decision is based on fresh data. */
   function msUntilNextCheck(leftMs: number, isSuspect: boolean): number {
     return Math.ceil(isSuspect ? Math.min(leftMs, checkIntervalMs) : leftMs - heartbeats.contactGapMs);
   }
@@ -194,7 +196,7 @@ export function nodeLifecycleController(
     if (evictionTaintOf(node) === undefined) return { decision: 'spare' };
     if (areAllDown(withLatest(node), isRecentlyAlive)) return { decision: 'spare' };
     if (hasEvictionTaint(node)) return { decision: 'evict' };
-    // If a node reports itself that it is not ready, its silence need not be excused.
+    // The extra grace period after an outage applies only to silent nodes, not to nodes that report NotReady themselves.
     const isSilent = readiness(node) === 'Unknown';
     const remainingGraceMs =
       heartbeats.graceMs(node.metadata.name, clock.monotonic()) - heartbeats.msSinceOutage(clock.monotonic());

@@ -1,17 +1,18 @@
 /**
- * Records when this process last saw a sign of life of each node, by its own monotonic clock and not by the nodes' timestamps. Time in
- * which it saw nothing at all (a stopped lab, an unreachable API server, a pause of this process) does not count against any node. On a
- * slow machine every node has more time.
+ * Records when this process last saw a heartbeat of each node, using its own monotonic clock instead of the nodes' timestamps.
+ * Periods in which it saw nothing at all (a stopped lab, an unreachable API server, a pause of this process) do not count against
+ * any node. On a slow machine every node gets more time.
+ *
  * Invariants
- *   NL-1  until a node has shown a sign of life since this process started, also after a restart, it has the
- *         start-up grace period, so that a stopped lab can start again slowly and loses nothing
- *   NL-2  if this process saw no signs of life at all for some time, every node's deadline is extended by that time
- *   NL-4  a node only counts as silent after several times the longest recent pause of live nodes and of own requests
+ *   NL-1  a node has the startup grace period until its first heartbeat since this process started, so that no pods are evicted while a
+ *         stopped lab restarts slowly
+ *   NL-2  if this process saw no heartbeats at all for some time, every node's deadline is extended by that time
+ *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
  */
 
-/** A node counts as silent after this many times the longest recent pause between signs of life. */
+/** A node counts as silent after this many times the longest recent pause between heartbeats. */
 const PAUSES_PER_GRACE = 3;
-/** A node may be silent after this many times its own longest pause. */
+/** A node counts as recently alive for up to this many times its longest pause. */
 const PAUSES_WHILE_ALIVE = 1.5;
 /**
  * Between two renewals, a kubelet does about as much work as ten of this process's requests, on the same machine and with the same servers.
@@ -26,7 +27,7 @@ const PACE_AGE_MAX_MS = 500;
 
 interface NodeRecord {
   lastMs: number;
-  /** The pause that ended then. */
+  /** The pause between the last two heartbeats. */
   lastPauseMs: number;
   isKnownAlive: boolean;
   readonly pauses: RecentMaximum;
@@ -57,8 +58,8 @@ export class NodeHeartbeats {
   }
 
   /**
-   * To be called when the node was seen. `isSignOfLife` is true if its lease or heartbeat has changed. Returns true for the first sign of
-   * life, after which the shorter grace period applies.
+   * Records that the node was seen. `isSignOfLife` is true if its lease or heartbeat has changed. Returns true for the first
+   * heartbeat, after which the shorter grace period applies.
    */
   record(node: string, nowMs: number, isSignOfLife: boolean): boolean {
     this.recordContact(nowMs);
@@ -78,8 +79,8 @@ export class NodeHeartbeats {
     const isFirst = !known.isKnownAlive;
     const pauseMs = nowMs - known.lastMs;
     const graceMs = this.graceMs(node, nowMs);
-    // The time in which a node was dead or cut off says nothing about how often a live one is seen. A slow node is late every time, and
-    // on a slow machine the others are late too.
+    // Ignore a pause in which only this node was down, because it says nothing about normal heartbeat intervals. In contrast, a slow
+    // node is late every time, and on a slow machine the other nodes are late too.
     const wasAloneAway =
       pauseMs > graceMs && known.lastPauseMs <= graceMs / 2 && this.msSinceOutage(nowMs) >= pauseMs;
     if (!isFirst && !wasAloneAway && pauseMs <= PAUSES_PER_GRACE * graceMs) known.pauses.add(pauseMs, nowMs);
@@ -89,7 +90,7 @@ export class NodeHeartbeats {
     return isFirst;
   }
 
-  /** To be called when any lease has changed or the API server has answered, which shows that this process is up to date. */
+  /** Called when any lease changes or the API server responds, which shows that this process is up to date. */
   recordContact(nowMs: number): void {
     const gapMs = nowMs - this.#lastContactMs;
     this.#lastContactMs = nowMs;
@@ -97,7 +98,7 @@ export class NodeHeartbeats {
     for (const node of this.#nodes.values()) node.lastMs += gapMs; // NL-2
   }
 
-  /** To be called with the duration of an own request, because nodes cannot renew their leases faster than that. */
+  /** Records the latency of one of this process's requests, because nodes cannot renew their leases faster than that. */
   recordRequestMs(tookMs: number, nowMs: number): void {
     this.#own.add(tookMs, nowMs);
   }
@@ -106,12 +107,12 @@ export class NodeHeartbeats {
     this.#nodes.delete(node);
   }
 
-  /** A longer time without any sign of life counts as a gap. */
+  /** A longer time without contact with the API server counts as an outage of this process (NL-2). */
   get contactGapMs(): number {
     return this.#graceMs / 2;
   }
 
-  /** Time since anything was seen. */
+  /** Time since the last lease update or API server response. */
   msSinceContact(nowMs: number): number {
     return nowMs - this.#lastContactMs;
   }
@@ -120,7 +121,7 @@ export class NodeHeartbeats {
     return this.#nodes.get(node)?.isKnownAlive === true;
   }
 
-  /** True after half of the grace period, or before the first sign of life. Recent information is then needed to judge the node. */
+  /** True in the second half of the grace period, and before the first heartbeat. Fresh data about the node is needed then. */
   isSuspect(node: string, nowMs: number): boolean {
     return this.#nodes.get(node)?.isKnownAlive !== true || this.msLeft(node, nowMs) <= this.contactGapMs;
   }
@@ -132,14 +133,14 @@ export class NodeHeartbeats {
     return known.lastMs + (known.isKnownAlive ? this.graceMs(node, nowMs) : this.#startupGraceMs) - nowMs;
   }
 
-  /** The grace period of this node: the configured one, or longer if signs of life arrive slowly (NL-4). */
+  /** The grace period of this node: the configured one, or longer if heartbeats arrive slowly (NL-4). */
   graceMs(node: string, nowMs: number): number {
     const ownPauseMs = this.#nodes.get(node)?.pauses.longestMs(nowMs) ?? 0;
     const pauseMs = Math.max(ownPauseMs, this.#commonPauseMs(nowMs));
     return Math.max(this.#graceMs, Math.min(PAUSES_PER_GRACE * pauseMs, GRACE_MAX_MS));
   }
 
-  /** Whether the last sign of life is recent enough to leave no doubt. */
+  /** Whether the last heartbeat is recent enough to be sure that the node is alive. */
   isRecentlyAlive(node: string, nowMs: number): boolean {
     const known = this.#nodes.get(node);
     if (known === undefined) return false;
@@ -152,8 +153,8 @@ export class NodeHeartbeats {
   }
 
   /**
-   * Time for which signs of life have been arriving without interruption. After an outage of all nodes each gets a whole grace period,
-   * because one of them is always the first to return.
+   * Time for which heartbeats have been arriving without interruption. After an outage of all nodes, each node gets a full grace
+   * period, because they do not all return at the same time.
    */
   msSinceOutage(nowMs: number): number {
     return nowMs - this.#outageEndMs;
@@ -173,8 +174,8 @@ export class NodeHeartbeats {
 }
 
 /**
- * The duration that recent requests reached in two separate episodes. A slow machine is slow every time, while a single slow answer of the
- * API server proves nothing. The newest episode counts alone only until there was time for another request.
+ * Tracks the request latency that was reached on two separate occasions. A slow machine is slow repeatedly, while a single slow
+ * response proves nothing. The latest request counts on its own only until there has been time for another one.
  */
 class RepeatedWaits {
   readonly #newestCountsMs: number;
@@ -187,7 +188,7 @@ class RepeatedWaits {
   }
 
   add(tookMs: number, nowMs: number): void {
-    // Requests that waited at the same time waited for the same thing.
+    // Overlapping requests were delayed by the same stall, so they count once.
     if (nowMs - tookMs < this.#newest.endMs) {
       this.#newest = { tookMs: Math.max(tookMs, this.#newest.tookMs), endMs: nowMs };
       return;

@@ -47,12 +47,13 @@ export function silentConditions(node: CachedNode, nowText: string): NodeConditi
 }
 
 /**
- * `evict`: add eviction taints now · `hold`: leave existing eviction taints as they are · `spare`: remove them, because no pod is to be
- * evicted.
+ * - `evict`: add eviction taints now
+ * - `hold`: leave existing eviction taints as they are
+ * - `spare`: remove eviction taints, because no pod should be evicted
  */
 export type EvictionDecision = 'evict' | 'hold' | 'spare';
 
-/** The complete taints that a node should have: those that this controller manages follow the conditions, others stay the same. */
+/** The full list of taints that a node should have. Taints that this controller manages follow the conditions; others are kept. */
 export function wantedTaints(node: CachedNode, decision: EvictionDecision, nowText: string): Taint[] {
   const present = node.spec.taints ?? [];
   const others = present.filter((taint) => !isOurs(taint));
@@ -81,7 +82,7 @@ export function hasEvictionTaint(node: CachedNode): boolean {
 function evictionTaints(node: CachedNode, decision: EvictionDecision): string[] {
   const key = evictionTaintOf(node);
   if (key === undefined || decision === 'spare') return [];
-  // While held, an eviction taint may be replaced by the other one, but a node without one gets none.
+  // With `hold`, one eviction taint may replace the other, but none is added to a node without one.
   return decision === 'evict' || hasEvictionTaint(node) ? [key] : [];
 }
 

@@ -1,4 +1,4 @@
-/** Failure zones: if many nodes of a zone are silent at once, the fault is probably not theirs, and eviction slows down or stops. */
+/** Failure zones. If many nodes in a zone go silent at once, the cause is probably the network, so eviction slows down or stops. */
 import type { ControllerManagerFlags } from '../flags.ts';
 import { readiness, type CachedNode } from './plan.ts';
 
@@ -50,7 +50,7 @@ export function zonesOf(
   );
 }
 
-/** If all zones are completely disrupted, the fault is probably this process's own connection, and no pod is evicted. */
+/** If all zones are fully disrupted, the problem is probably this process's own connection, and no pod is evicted. */
 export function areAllDown(
   nodes: readonly CachedNode[],
   isRecentlyAlive: (node: CachedNode) => boolean,
@@ -73,7 +73,7 @@ function rateOf(state: ZoneState, size: number, limits: EvictionLimits): number 
 export class ZonePace {
   readonly #zones = new Map<string, { state: ZoneState; nextMs: number }>();
 
-  /** 0 or less if a token may be there. */
+  /** Ms until the zone's next token; 0 or less if one may be available. */
   msUntilToken(name: string, nowMs: number): number {
     return (this.#zones.get(name)?.nextMs ?? 0) - nowMs;
   }

@@ -3,7 +3,7 @@ import { csi } from './csi/part.ts';
 import { devices } from './devices/part.ts';
 import { gatewayApi } from './gateway-api/part.ts';
 
-/** The controller manager runs without any of these. They are loaded at the start, because they watch for their first objects. */
+/** The optional parts of the controller manager. They are loaded at startup, because they must watch for their objects. */
 export const PARTS: readonly (readonly Registration[])[] = [
   csi, // attaches volumes to nodes
   devices, // claims for devices, and eviction from tainted ones

@@ -50,7 +50,7 @@ const phases = ({ client }: Harness) => ({
   volumes: client.objects(PersistentVolume).map(({ metadata, status }) => [metadata.name, status?.phase]),
 });
 
-test('a claim gets the smallest volume that suits it, and both say so', async (t) => {
+test('a claim is bound to the smallest matching volume, and both become Bound', async (t) => {
   const harness = await start((client) => {
     client.seed(
       PersistentVolume,
@@ -69,7 +69,7 @@ test('a claim gets the smallest volume that suits it, and both say so', async (t
   assert.equal(harness.client.find(PersistentVolume, 'fits')?.spec?.claimRef?.uid, bound?.metadata.uid);
 });
 
-test('a volume with the policy Recycle is emptied by a pod, and then free for other claims', async (t) => {
+test('a volume with the Recycle policy is emptied by a pod, and then becomes available to other claims', async (t) => {
   const harness = await start((client) => {
     client.seed(PersistentVolume, volume('used', { persistentVolumeReclaimPolicy: 'Recycle' }));
     client.seed(PersistentVolumeClaim, claim({ storageClassName: '' }));
@@ -91,7 +91,7 @@ test('a volume with the policy Recycle is emptied by a pod, and then free for ot
   assert.equal(client.objects(Pod).length, 0);
 });
 
-test('a claim without a volume waits, and gets the one that comes later', async (t) => {
+test('a claim stays Pending until a matching volume is created', async (t) => {
   const harness = await start(
     (client) => void client.seed(PersistentVolumeClaim, claim({ storageClassName: '' })),
   );
@@ -102,7 +102,7 @@ test('a claim without a volume waits, and gets the one that comes later', async 
   assert.deepEqual(phases(harness).claims, [['data', 'Bound', 'late']]);
 });
 
-test('PV-1 a volume reserved for one claim is given to no other', async (t) => {
+test('PV-1 a volume reserved for one claim is not bound to another', async (t) => {
   const harness = await start((client) => {
     client.seed(PersistentVolume, volume('mine', { claimRef: { namespace: 'default', name: 'b' } }));
     client.seed(PersistentVolumeClaim, claim({}, 'a'), claim({ volumeName: 'mine' }, 'b'));
@@ -114,7 +114,7 @@ test('PV-1 a volume reserved for one claim is given to no other', async (t) => {
   ]);
 });
 
-test('PV-2 a claim that goes leaves its volume released, deleted or free, as its policy says', async (t) => {
+test('PV-2 when its claim is deleted, a volume is released, deleted or made available according to its policy', async (t) => {
   const harness = await start((client) => {
     client.seed(PersistentVolume, volume('kept'));
     client.seed(PersistentVolumeClaim, claim(), claim({ storageClassName: 'shared' }, 'made'));
@@ -131,7 +131,7 @@ test('PV-2 a claim that goes leaves its volume released, deleted or free, as its
   assert.equal(harness.client.find(Node, 'node-1')?.metadata.annotations?.[REMOVE_FOLDERS], `shared/${made}`);
 });
 
-test('the class standard waits for the first pod and makes its volume on that node; it can grow', async (t) => {
+test('the standard class waits for the first pod and provisions an expandable volume on its node', async (t) => {
   const wanted = claim({ storageClassName: 'standard' });
   const harness = await start((client) => void client.seed(PersistentVolumeClaim, wanted));
   t.after(harness.stop);
@@ -154,7 +154,7 @@ test('the class standard waits for the first pod and makes its volume on that no
   assert.equal(grown?.status?.capacity?.storage, '3Gi');
 });
 
-test('EXPAND-1 a claim that asks for less than it has changes nothing', async (t) => {
+test('EXPAND-1 requesting less than the current capacity has no effect', async (t) => {
   const harness = await start((client) => {
     client.seed(PersistentVolume, volume('large'));
     client.seed(PersistentVolumeClaim, claim());
@@ -163,7 +163,7 @@ test('EXPAND-1 a claim that asks for less than it has changes nothing', async (t
   assert.equal(harness.client.find(PersistentVolume, 'large')?.spec?.capacity?.storage, '5Gi');
 });
 
-test('a claim whose volume was taken away is lost', async (t) => {
+test('a claim becomes Lost when its volume is deleted', async (t) => {
   const harness = await start((client) => {
     client.seed(PersistentVolume, volume('gone'));
     client.seed(PersistentVolumeClaim, claim());
@@ -174,7 +174,7 @@ test('a claim whose volume was taken away is lost', async (t) => {
   assert.deepEqual(phases(harness).claims, [['data', 'Lost', 'gone']]);
 });
 
-test('a lost claim no longer tells of the size and modes of its volume', async (t) => {
+test('a Lost claim no longer reports the capacity and access modes of its volume', async (t) => {
   const { client, quiet, stop } = await start((fake) => {
     fake.seed(PersistentVolume, volume('only'));
     fake.seed(PersistentVolumeClaim, claim());
@@ -185,7 +185,7 @@ test('a lost claim no longer tells of the size and modes of its volume', async (
   assert.deepEqual(client.find(PersistentVolumeClaim, 'default/data')?.status, { phase: 'Lost' });
 });
 
-test('a claim that waits for its first pod names that pod while it has no node', async (t) => {
+test('a claim that waits for its first consumer names the unscheduled pod in an event', async (t) => {
   const { client, events, pass, stop } = await start((fake) =>
     fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'standard' })),
   );
@@ -201,7 +201,7 @@ test('a claim that waits for its first pod names that pod while it has no node',
   );
 });
 
-test("the lab serves kind's provisioner while the cluster has no pod of it, and else says what to write", async (t) => {
+test("kubelab stands in for kind's provisioner if it is not running, and suggests its own class for other provisioners", async (t) => {
   const { client, events, quiet, stop } = await start((fake) => {
     const containers = [{ name: 'main', image: 'rancher/local-path-provisioner:v0.0.31' }];
     fake.seed(Pod, { metadata: { name: 'provisioner', namespace: 'storage' }, spec: { containers } });
@@ -233,7 +233,7 @@ test('a claim with a data source or a selector gets an event instead of an empty
   }
 });
 
-test('beside another binder, volumes are made for the claims that it has marked, and none is bound', async (t) => {
+test('with an external binder, volumes are provisioned for annotated claims, but not bound', async (t) => {
   const asked = claim({ storageClassName: 'shared' }, 'asked');
   const annotations = { 'volume.kubernetes.io/storage-provisioner': 'shared.storage.kubelab.dev' };
   const { client, stop } = await startHarness(

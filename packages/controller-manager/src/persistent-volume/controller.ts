@@ -53,7 +53,7 @@ import {
 import { recyclerName, recyclerPod } from './recycler.ts';
 
 const WORKERS = 4;
-/** Most pods are scheduled at once. A claim only tells of those that wait longer. */
+/** Most pods are scheduled at once, so a claim only reports pods that wait longer than this. */
 const UNSCHEDULED_MS = 5000;
 const CLAIM = 'claim:';
 const VOLUME = 'volume:';
@@ -61,8 +61,8 @@ const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const BETA_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
 
 /**
- * With `--bind-volumes=false` it works as an external provisioner does: on claims that another binder has marked, and on volumes that it
- * has released.
+ * With `--bind-volumes=false` this acts as an external provisioner: it only handles claims that another binder has annotated, and
+ * volumes that the other binder has released.
  */
 export function persistentVolumeBinder(
   deps: ControllerDeps,
@@ -187,7 +187,7 @@ export function persistentVolumeBinder(
       });
     }
     const { accessModes, csi } = volume.spec ?? {};
-    // The size of a driver's volume changes when the driver reports it on the node. A folder has no size of its own.
+    // The capacity of a CSI volume changes when its driver has resized it on the node. The lab's directory volumes have no real size.
     const isGrownElsewhere = csi !== undefined && !isOurs(csi.driver) && bound.status?.phase === 'Bound';
     const capacity = isGrownElsewhere ? bound.status?.capacity : volume.spec?.capacity;
     const attributes = volume.spec?.volumeAttributesClassName;
@@ -320,7 +320,7 @@ export function persistentVolumeBinder(
     await setPhase(freed, 'Available');
   }
 
-  /** Volumes of other provisioners are deleted by these. */
+  /** Volumes of other provisioners are left for those provisioners to delete. */
   async function remove(volume: CachedVolume): Promise<void> {
     if (volume.metadata.deletionTimestamp !== undefined) return;
     const folder = folderOf(volume);

@@ -37,7 +37,7 @@ export interface VolumeView {
   volume(name: string): CachedVolume | undefined;
   volumes(): readonly CachedVolume[];
   storageClass(name: string): CachedClass | undefined;
-  /** The names of the pods that have the claim and no node. */
+  /** The names of the unscheduled pods that use the claim. */
   unscheduledUsers(claim: CachedClaim): readonly string[];
 }
 

@@ -19,7 +19,7 @@ export function isOurs(provisioner: string | undefined): boolean {
   return provisioner === NODE_DRIVER || provisioner === SHARED_DRIVER;
 }
 
-/** The lab's driver that serves a provisioner's claims. It stands in for LOCAL_PATH while the cluster has no pod of that program. */
+/** The built-in driver that handles a provisioner's claims. It stands in for LOCAL_PATH unless the real provisioner has a pod. */
 export function driverFor(provisioner: string, pods: () => readonly CachedPod[]): string | undefined {
   if (isOurs(provisioner)) return provisioner;
   return provisioner === LOCAL_PATH && !pods().some(isLocalPathProvisioner) ? NODE_DRIVER : undefined;
@@ -30,7 +30,7 @@ export function isLocalPathProvisioner({ metadata, spec }: CachedPod): boolean {
   return metadata.labels?.['app'] === name || spec.containers.some(({ image }) => image?.includes(name));
 }
 
-/** The event of a claim that the lab does not serve itself. It begins with upstream's text. */
+/** The event message for a claim with an external provisioner. It begins with upstream's text. */
 export function waitingFor(provisioner: string): string {
   return (
     `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the ` +

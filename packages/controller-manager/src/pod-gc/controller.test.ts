@@ -24,7 +24,7 @@ const pod = (name: string, nodeName?: string, more: object = {}) => ({
   spec: nodeName === undefined ? podSpec : { ...podSpec, nodeName },
 });
 
-test('pods of a node that is gone are removed after the quarantine, as failed by disruption', async (t) => {
+test('pods of a deleted node are marked as failed with a DisruptionTarget condition, and deleted after the quarantine', async (t) => {
   const { client, pass, stop } = await start((fake) => {
     fake.seed(Node, { metadata: { name: 'node-1' }, spec: {} });
     fake.seed(Pod, pod('p1', 'node-1'), pod('p2', 'gone'));
@@ -40,7 +40,7 @@ test('pods of a node that is gone are removed after the quarantine, as failed by
   assert.equal(getCondition(said.status?.conditions, 'DisruptionTarget')?.reason, 'DeletionByPodGC');
 });
 
-test('pods that represent processes of the lab stay, though there is no such Node', async (t) => {
+test("pods that represent the lab's processes are kept, although their Node does not exist", async (t) => {
   const { client, pass, stop } = await start((fake) => {
     const { spec, ...member } = pod('p1', 'control-plane');
     fake.seed(Pod, { ...member, spec: { ...spec, schedulerName: 'kubelab-members' } });
@@ -50,7 +50,7 @@ test('pods that represent processes of the lab stay, though there is no such Nod
   assert.deepEqual(names(client), ['p1']);
 });
 
-test('PGC-1 a node missing only from our cache keeps its pods', async (t) => {
+test('PGC-1 a node that is missing only from the cache keeps its pods', async (t) => {
   const { client, pass, stop } = await start((fake) => {
     fake.seed(Pod, pod('p1', 'hidden'));
     fake.intercept(({ verb, resource }) =>
@@ -62,7 +62,7 @@ test('PGC-1 a node missing only from our cache keeps its pods', async (t) => {
   assert.deepEqual(names(client), ['p1']);
 });
 
-test('pods deleted before any node had them go at once, ended ones beyond the threshold oldest first', async (t) => {
+test('unscheduled terminating pods are deleted at once, and terminated pods beyond the threshold oldest first', async (t) => {
   const ended = { status: { phase: 'Succeeded' } };
   const { client, pass, stop } = await start((fake) => {
     fake.seed(Node, { metadata: { name: 'n' }, spec: {} });

@@ -7,7 +7,7 @@ export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 export interface GcView {
   readonly pods: readonly CachedPod[];
   readonly nodes: ReadonlyMap<string, Cached<Node>>;
-  /** Nodes that pods refer to, and that have not existed for the time of the quarantine. */
+  /** Nodes that pods refer to and that have been missing for the whole quarantine period. */
   readonly lostNodes: ReadonlySet<string>;
   readonly terminatedThreshold: number;
 }
@@ -30,7 +30,7 @@ export function collectablePods({ pods, nodes, lostNodes, terminatedThreshold }:
     for (const pod of terminated.slice(0, Math.max(0, terminated.length - terminatedThreshold))) add(pod);
   }
   for (const pod of pods) {
-    // The process exists whether or not its Node does.
+    // This pod represents a process of the lab, which exists whether or not its Node does.
     if (isMemberPod(pod)) continue;
     const node = nodes.get(pod.spec.nodeName ?? '');
     if (isTerminating(pod) && node !== undefined && isOutOfService(node)) add(pod);

@@ -21,7 +21,7 @@ async function start(replicas: number, gracefulPods = false): Promise<Harness> {
   return harness;
 }
 
-test('a ReplicaSet makes its pods from the template, owned by it, and tells so', async (t) => {
+test('a ReplicaSet creates and owns pods from its template, and records events', async (t) => {
   const { client, events, stop } = await start(3);
   t.after(stop);
   const pods = client.objects(Pod);
@@ -39,7 +39,7 @@ test('a ReplicaSet makes its pods from the template, owned by it, and tells so',
   assert.equal(client.find(ReplicaSet, 'default/web')?.status?.replicas, 3);
 });
 
-test('a ReplicaSet replaces a pod that is being deleted or has failed, without waiting for its end', async (t) => {
+test('a ReplicaSet replaces a terminating or failed pod without waiting for its removal', async (t) => {
   const { client, quiet, stop } = await start(2, true);
   t.after(stop);
   const [first, second] = client.objects(Pod);
@@ -55,7 +55,7 @@ test('a ReplicaSet replaces a pod that is being deleted or has failed, without w
   assert.equal(client.find(ReplicaSet, 'default/web')?.status?.replicas, 2);
 });
 
-test('RS-1 adopts a matching orphan instead of making a pod, and releases one that no longer matches', async (t) => {
+test('RS-1 adopts a matching orphan instead of creating a pod, and releases a pod that no longer matches', async (t) => {
   const { client, quiet, stop } = await startHarness((deps) => [replicaSetController(deps)], {
     prepare: (fake) => {
       fake.seed(ReplicaSet, webSet(1));
@@ -76,7 +76,7 @@ test('RS-1 adopts a matching orphan instead of making a pod, and releases one th
 test('RS-2 EXP-2 does not create twice while a create is unobserved', async (t) => {
   const { client, quiet, stop } = await start(0);
   t.after(stop);
-  // Only the watch of pods fails; that of ReplicaSets continues.
+  // Only the pod watch fails; the ReplicaSet watch continues.
   client.intercept(failing({ verb: 'watch', resource: 'pods' }, undefined, 1000));
   client.intercept(failing({ verb: 'list', resource: 'pods' }, undefined, 1000));
   client.dropWatches();
@@ -93,7 +93,7 @@ test('RS-2 EXP-2 does not create twice while a create is unobserved', async (t) 
   assert(creates.length <= 2, `created ${creates.length}`);
 });
 
-test('a refused create is told in an event and a condition, and tried again', async (t) => {
+test('a rejected create is reported in an event and a condition, and retried', async (t) => {
   const harness = await startHarness((deps) => [replicaSetController(deps)], {
     prepare: (client) => {
       client.seed(ReplicaSet, webSet(2));
@@ -114,7 +114,7 @@ test('a refused create is told in an event and a condition, and tried again', as
   assert.equal(harness.client.find(ReplicaSet, 'default/web')?.status?.conditions?.length ?? 0, 0);
 });
 
-test('available follows ready by minReadySeconds, by time alone', async (t) => {
+test('a ready pod becomes available after minReadySeconds, without any further event', async (t) => {
   const { client, clock, quiet, pass, stop } = await start(1);
   t.after(stop);
   client.mutate(ReplicaSet, 'default/web', (set) => {
@@ -130,7 +130,7 @@ test('available follows ready by minReadySeconds, by time alone', async (t) => {
   assert.equal(status()?.availableReplicas, 1);
 });
 
-test('scaling down deletes by rank and a ReplicationController does the same work', async (t) => {
+test('scaling down deletes pods by rank, and a ReplicationController behaves like a ReplicaSet', async (t) => {
   const { client, clock, quiet, stop } = await startHarness((deps) => [replicationController(deps)], {
     prepare: (fake) =>
       void fake.seed(ReplicationController, {

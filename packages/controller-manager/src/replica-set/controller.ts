@@ -89,11 +89,11 @@ export function replicaController(deps: ControllerDeps, kind: ReplicaKind): Cont
     }
     const nextCheckMs = await writeStatus(set, owned, failed?.failure);
     if (failed !== undefined) throw failed.error;
-    // A set that is changing its size goes on as soon as the cache shows its last writes.
+    // While a set is resizing, it is reconciled again as soon as the cache shows its last writes.
     return restAfter(isResizing ? 0 : owned.length, nextCheckMs);
   }
 
-  /** The pods of all sets with the same controller, because a Deployment is to be spread over the nodes as a whole. */
+  /** The pods of all sets with the same controller, because the Deployment as a whole should be spread across the nodes. */
   function relatedPods(set: CachedOwner, owned: readonly CachedPod[]): readonly CachedPod[] {
     const controller = controllerOf(set);
     if (controller === undefined) return owned;

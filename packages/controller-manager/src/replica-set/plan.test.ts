@@ -17,7 +17,7 @@ const pod = (i: number): CachedPod => ({
 const owner = (replicas: number): CachedOwner =>
   ({ metadata: { name: 'web' }, spec: { replicas } }) as unknown as CachedOwner;
 
-test('RS-3 one pass makes or deletes no more pods than the burst allows', () => {
+test('RS-3 one pass creates or deletes no more pods than the burst limit', () => {
   const pods = Array.from({ length: 3 * BURST_PODS_MAX }, (_, i) => pod(i));
   assert.equal(planReplicas(owner(0), pods, pods, 0).toDelete.length, BURST_PODS_MAX);
   const { createCount } = planReplicas(owner(10 * BURST_PODS_MAX), [], [], 0);
@@ -50,11 +50,11 @@ const running = (
   };
 };
 
-test('the least useful pods go first', () => {
+test('the least useful pods are deleted first', () => {
   const cases: readonly (readonly [string, CachedPod, CachedPod])[] = [
     ['pending before running', running('b', { phase: 'Pending' }), running('a')],
     ['not ready before ready', running('b', { isReady: false }), running('a')],
-    ['cheap before dear', running('b', { cost: -5 }), running('a')],
+    ['lower deletion cost first', running('b', { cost: -5 }), running('a')],
     ['ready for a quarter of the time', running('b', { readyHours: 1 }), running('a', { readyHours: 4 })],
     [
       'about the same age: by uid, whatever the restarts',

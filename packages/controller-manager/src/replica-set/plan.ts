@@ -13,7 +13,7 @@ import type { Cached } from '../shared/objects.ts';
 import { msUntilAvailable, type CachedPod } from '../shared/pods.ts';
 import { podsToDelete } from '../shared/deletion-order.ts';
 
-/** The owner of a number of equal pods: a ReplicaSet or a ReplicationController, which only differ in their selector. */
+/** An owner of identical pods: a ReplicaSet or a ReplicationController, which only differ in their selector. */
 export type ReplicaOwner = ReplicaSet | ReplicationController;
 export type CachedOwner = Cached<ReplicaOwner>;
 

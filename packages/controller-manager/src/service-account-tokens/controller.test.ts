@@ -6,7 +6,7 @@ import { startHarness } from '../testing/harness.ts';
 import { tokensController } from './controller.ts';
 import { TokenSigner } from './token.ts';
 
-test('a token secret is filled with a signed token and goes with its service account', async (t) => {
+test('a token Secret is populated with a signed token, and deleted with its service account', async (t) => {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const signer = new TokenSigner(privateKey.export({ type: 'pkcs8', format: 'pem' }).toString());
   const annotations = { 'kubernetes.io/service-account.name': 'robot' };

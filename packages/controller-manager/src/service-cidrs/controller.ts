@@ -30,7 +30,7 @@ export function serviceCidrController({ client, informers, clock }: ControllerDe
     watch(enqueue) {
       onAny(cidrs, ({ metadata }) => {
         enqueue(metadata.name);
-        // Another range may have waited for this one.
+        // A change to this range may unblock the deletion of another one.
         for (const other of cidrs.list()) if (isTerminating(other)) enqueue(other.metadata.name);
       });
       addresses.addHandler({
@@ -78,7 +78,7 @@ export function serviceCidrController({ client, informers, clock }: ControllerDe
 
   async function setReady(cidr: CachedCidr, wanted: typeof READY): Promise<void> {
     const before = getCondition(cidr.status?.conditions, 'Ready');
-    // The API server's own range has the same state with another message.
+    // Compare only the status, because the API server writes a different message for the default range.
     if (before?.status === wanted.status) return;
     const condition = { type: 'Ready', ...wanted, lastTransitionTime: rfc3339(clock.now()) };
     const patch = { metadata: { uid: cidr.metadata.uid }, status: { conditions: [condition] } };

@@ -19,7 +19,7 @@ export class AddressRange {
     const [from = '', to = from] = text.split('-').map((part) => part.trim());
     const [first, last] = [parseIp(from), parseIp(to)];
     if (first === undefined || last === undefined || first.family !== last.family)
-      throw new Error(`"${text}" is no range of addresses, such as 10.0.0.10-10.0.0.20`);
+      throw new Error(`"${text}" is not a valid address range, such as 10.0.0.10-10.0.0.20`);
     if (last.value < first.value) throw new Error(`"${text}" ends before it begins`);
     this.text = text;
     this.family = first.family;
@@ -42,8 +42,8 @@ export class AddressRange {
 }
 
 /**
- * The last addresses of this machine's network, for containers in a network that the engine has chosen: the engine assigns addresses from
- * the beginning.
+ * A range at the end of this machine's network. It is unlikely to be in use, because the container engine assigns addresses from the
+ * beginning.
  */
 export function endOfOwnNetwork(
   interfaces: Readonly<
@@ -64,7 +64,7 @@ export function endOfOwnNetwork(
   return `${text(last - 54n)}-${text(last - 5n)}`;
 }
 
-/** On a node there is the bridge of its pods as well. */
+/** Used to skip the pod bridge, which a node has in addition to its own network. */
 function isWithin(cidr: string | null, text: string): boolean {
   const network = parseNetwork(text);
   const address = parseIp(cidr?.split('/')[0] ?? '');

@@ -10,7 +10,7 @@ const balanced = (name: string, more: object = {}) => ({
   spec: { type: 'LoadBalancer', ports: [{ port: 80 }], ...more },
 });
 
-test('LBA-1 LBA-2 each Service of the type gets an address of its own, keeps it, and gives it back', async (t) => {
+test('LBA-1 LBA-2 each LoadBalancer Service gets a unique address, keeps it, and releases it', async (t) => {
   const { client, quiet, events, stop } = await startHarness(
     (deps) => [serviceLoadBalancerController(deps, { range: '10.89.1.201-10.89.1.202' })],
     {
@@ -47,7 +47,7 @@ test('LBA-1 LBA-2 each Service of the type gets an address of its own, keeps it,
   assert.equal(address('a'), undefined);
 });
 
-test('a Service of two families gets an address of each, and keeps the first one when the second goes', async (t) => {
+test('a dual-stack Service gets an address of each family, and keeps the first when the second family is removed', async (t) => {
   const { client, quiet, stop } = await startHarness(
     (deps) => [serviceLoadBalancerController(deps, { range: '10.89.1.201-10.89.1.202,fd00::1-fd00::2' })],
     { prepare: (fake) => void fake.seed(Service, balanced('dual', { ipFamilies: ['IPv6', 'IPv4'] })) },
@@ -66,7 +66,7 @@ test('a Service of two families gets an address of each, and keeps the first one
   assert.deepEqual(addresses(), ['fd00::1']);
 });
 
-test('LBA-2 an address of a network that the lab no longer has is replaced', async (t) => {
+test("LBA-2 an address outside the lab's current network is replaced", async (t) => {
   const kept = (ip: string) => ({ status: { loadBalancer: { ingress: [{ ip }] } } });
   const { client, stop } = await startHarness(
     (deps) => [serviceLoadBalancerController(deps, { range: '172.19.255.201-172.19.255.202' })],
@@ -84,7 +84,7 @@ test('LBA-2 an address of a network that the lab no longer has is replaced', asy
   assert.deepEqual(address('stays'), ['172.19.255.201']);
 });
 
-test('a range is two addresses in order', () => {
+test('an address range must be two addresses in ascending order', () => {
   assert.equal(new AddressRange('10.0.0.255-10.0.1.1').firstFree(new Set(['10.0.0.255'])), '10.0.1.0');
   for (const wrong of ['10.0.0.0/24', '10.0.0.9-10.0.0.1', 'x']) assert.throws(() => new AddressRange(wrong));
 });

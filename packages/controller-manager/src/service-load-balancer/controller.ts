@@ -108,7 +108,7 @@ export function serviceLoadBalancerController(
   }
 }
 
-/** A Service with another load balancer class belongs to another program. */
+/** A Service with a `loadBalancerClass` is handled by another controller. */
 function isBalanced({ spec }: DeepReadonly<Service>): boolean {
   return spec.type === 'LoadBalancer' && spec.loadBalancerClass === undefined;
 }
@@ -117,7 +117,7 @@ function addressesOf({ status }: DeepReadonly<Service>): string[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
 }
 
-/** A Service that was stored before there were families has the first one. */
+/** A Service that was stored without `ipFamilies` is IPv4. */
 function familiesOf({ spec }: DeepReadonly<Service>): readonly string[] {
   return spec.ipFamilies ?? ['IPv4'];
 }

@@ -44,8 +44,8 @@ export function planClaim<T extends Cached<KubeObject>>(
 }
 
 /**
- * Carries out the claim and returns the owner's objects. Before an adoption it asks the API server whether the owner still exists, because
- * the cache may be outdated. Every write names the uid and version on which it was decided.
+ * Carries out the plan and returns the owner's objects. Before an adoption it asks the API server whether the owner still exists,
+ * because the cache may be stale. Every write has the uid and resourceVersion as preconditions.
  */
 export async function carryOutClaim<T extends KubeObject>(
   client: KubeClient,
@@ -82,6 +82,8 @@ async function assertOwnerLives(
 ): Promise<void> {
   const live = await client.get(type, refOf(owner));
   if (live.metadata.uid !== owner.metadata.uid || live.metadata.deletionTimestamp !== undefined) {
-    throw new Error(`${type.kind} ${owner.metadata.name} is gone or going: it adopts nothing`);
+    throw new Error(
+      `${type.kind} ${owner.metadata.name} cannot adopt objects because it is deleted or being deleted`,
+    );
   }
 }

@@ -1,4 +1,4 @@
-/** The controllers that use discovery, with a kind outside its group's preferred version, and with versions that change. */
+/** Tests the controllers that use discovery, with a kind outside its group's preferred version and with changing versions. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { ConfigMap, errors, Namespace, ResourceQuota, type ResourceType } from '@kubelab/api';
@@ -53,7 +53,7 @@ test('K3 a dependent stays while its owner moves to another version, and is coll
   assert.deepEqual(client.objects(ConfigMap), []);
 });
 
-test('a dependent is collected in the version that is served now', async (t) => {
+test('a dependent is collected through the version that is currently served', async (t) => {
   const { client, pass } = await start(t, collector);
   client.seed(Old, { metadata: { ...a, name: 'b', ownerReferences } });
   await pass(1000);

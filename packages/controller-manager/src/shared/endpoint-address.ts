@@ -40,7 +40,7 @@ export function podAddress(pod: CachedPod, family: IpFamily): string | undefined
   return addresses.find((address) => address !== '' && ipFamilyOf(address) === family);
 }
 
-/** The families that the endpoints of a Service are listed for, the primary one first. */
+/** The IP families of a Service's endpoints, the primary one first. */
 export function familiesOf({ spec }: CachedService): readonly IpFamily[] {
   if (spec.ipFamilies !== undefined && spec.ipFamilies.length > 0) return spec.ipFamilies as IpFamily[];
   return spec.clusterIP === undefined || spec.clusterIP === 'None'
@@ -89,7 +89,7 @@ export function isHeadless(service: CachedService): boolean {
   return service.spec.clusterIP === 'None';
 }
 
-/** The fields of a pod that concern Services. Other changes start no pass. */
+/** The fields of a pod that affect Services. Changes to other fields do not trigger a pass. */
 export function endpointFacts(pod: CachedPod): readonly unknown[] {
   return [
     pod.metadata.labels,

@@ -4,7 +4,7 @@ import { DaemonSet, hashOf } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
 import { planHistory } from './history.ts';
 
-test('a revision holds the template as Go writes it, with sorted keys, because clients compare bytes', () => {
+test('a revision stores the template with sorted keys, as Go does, because clients compare bytes', () => {
   const template = {
     metadata: { labels: { b: '2', a: '1' } },
     spec: { restartPolicy: 'Always', containers: [{ name: 'web', image: 'web:1' }] },
@@ -21,12 +21,12 @@ test('a revision holds the template as Go writes it, with sorted keys, because c
   );
 });
 
-test('a collision count of 0 gives the hash of none', () => {
+test('a collision count of 0 gives the same hash as no collision count', () => {
   assert.equal(hashOf({ a: 1 }, 0), hashOf({ a: 1 }));
   assert.notEqual(hashOf({ a: 1 }, 1), hashOf({ a: 1 }));
 });
 
-test('the present revision is renumbered if a stale cache gave it the number of the previous one', () => {
+test('the current revision is renumbered if a stale cache gave it the same number as the previous one', () => {
   const stored = { namespace: 'x', uid: '1', creationTimestamp: '', resourceVersion: '' };
   const of = (image: string) => ({
     owner: {

@@ -29,22 +29,22 @@ export type CachedRevision = Cached<ControllerRevision>;
 type Owner = StatefulSet | DaemonSet;
 
 const HISTORY_DEFAULT = 10;
-/** The labels with the hash, of a StatefulSet's revision and of a DaemonSet's. */
+/** The hash labels of StatefulSet revisions and DaemonSet revisions, respectively. */
 const HASH = 'controller.kubernetes.io/hash';
 const DAEMON_HASH = 'controller-revision-hash';
 
-/** The owner of the revisions, with its present template. */
+/** The owner of the revisions, with its current template. */
 export interface HistoryOwner {
   readonly owner: Cached<Owner>;
   readonly type: ResourceType;
-  /** Whether a pod of the owner was made from the revision. */
+  /** Whether any pod of the owner was created from the revision. */
   readonly hasPods: (revision: CachedRevision) => boolean;
 }
 
 export interface HistoryPlan {
-  /** The revision of the present template, if it exists … */
+  /** The revision of the current template, if it exists. */
   readonly found?: CachedRevision;
-  /** … or the one to create. */
+  /** The revision to create if none was found. */
   readonly create?: NewObject<ControllerRevision> & { metadata: { name: string } };
   /** The new revision number, after a rollback to an older revision. */
   readonly renumber?: number;
@@ -70,8 +70,9 @@ export class History<O extends Owner> {
   }
 
   /**
-   * Returns the owner's revisions and that of its present template, which is undefined if the owner or its namespace is being deleted
-   * without one. HIST-1: orphans are adopted first, so that an owner that is created again finds the revision of the pods it adopts.
+   * Returns the owner's revisions and the revision of its current template. The latter may be undefined if the owner or its
+   * namespace is being deleted. HIST-1: orphans are adopted first, so that a recreated owner finds the revision of the pods it
+   * adopts.
    */
   async sync(
     owner: Cached<Owner>,
@@ -113,17 +114,17 @@ export function planHistory(
   revisions: readonly CachedRevision[],
 ): HistoryPlan {
   const { template } = owner.spec;
-  // Clients compare the bytes of a revision with those of the current template, whose keys Go sorts: `kubectl rollout undo` does.
+  // Sort the keys as Go does, because clients such as `kubectl rollout undo` compare revisions and templates byte by byte.
   const data = JSON.parse(
     canonicalJson({ spec: { template: { ...template, $patch: 'replace' } } }),
   ) as Record<string, unknown>;
   const sorted = revisions.toSorted(byRevision);
   const newest = sorted.at(-1);
-  // HIST-1: of several revisions with one template, that of the pods is taken, because any other would replace them for nothing.
+  // HIST-1: if several revisions have this template, prefer the one that pods use. Any other would replace them needlessly.
   const equal = sorted.filter((revision) => semanticEqual(revision.data, data));
   const found = equal.findLast(hasPods) ?? equal.at(-1);
   const next = (newest?.revision ?? 0) + 1;
-  // A cache that lacked the previous revision has given its number to this one too.
+  // Two revisions can have the same number if the cache lacked the first when the second was created.
   const isNewest = found === newest && found?.revision !== sorted.at(-2)?.revision;
   if (found !== undefined) return isNewest ? { found } : { found, renumber: next };
   const hash = hashOf(template, owner.status?.collisionCount);
@@ -145,7 +146,7 @@ export function planHistory(
 }
 
 /**
- * Returns the revision of the present template, as it is on the server. Its name is derived from its content, so that it cannot be created
+ * Returns the revision of the current template, as it is on the server. Its name is derived from its content, so that it cannot be created
  * twice. Undefined in a namespace that is being deleted, where nothing is rolled out any more.
  */
 async function carryOutHistory(client: KubeClient, plan: HistoryPlan): Promise<CachedRevision | undefined> {
@@ -155,7 +156,7 @@ async function carryOutHistory(client: KubeClient, plan: HistoryPlan): Promise<C
       ? found
       : await client.update(ControllerRevision, { ...found, revision: renumber });
   }
-  if (create === undefined) throw new Error('a history plan finds or creates');
+  if (create === undefined) throw new Error('a history plan must either find or create a revision');
   try {
     const created = await ifFree(() => client.create(ControllerRevision, create));
     if (created !== undefined) return created;
@@ -165,7 +166,7 @@ async function carryOutHistory(client: KubeClient, plan: HistoryPlan): Promise<C
   }
   const taken = await client.get(ControllerRevision, create.metadata);
   if (!semanticEqual(taken.data, create.data))
-    throw new Error(`revision ${create.metadata.name} holds another template`);
+    throw new Error(`revision ${create.metadata.name} already exists with a different template`);
   return taken;
 }
 

@@ -84,7 +84,7 @@ export class OwnedPods<O extends KubeObject> {
     return await carryOutClaim(this.#deps.client, seen, this.#of.type, Pod, plan);
   }
 
-  /** Creates `count` pods, more and more of them at a time. Returns the first error. */
+  /** Creates `count` pods with slow start. Returns the first error. */
   async create(owner: Cached<O>, count: number, make: (index: number) => NewObject<Pod>): Promise<unknown> {
     if (count === 0) return undefined;
     const uid = uidOf(owner);
@@ -155,7 +155,7 @@ export class OwnedPods<O extends KubeObject> {
   }
 }
 
-/** A pod according to its owner's template. The server completes the name from `generateName`. */
+/** Builds a pod from its owner's template. The server completes the name from `generateName`. */
 export function podFromTemplate(
   owner: Cached<KubeObject>,
   ownerType: ResourceType,

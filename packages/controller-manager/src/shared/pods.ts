@@ -17,7 +17,7 @@ export function restartCount(pod: CachedPod): number {
   return Math.max(0, ...(pod.status?.containerStatuses ?? []).map((status) => status.restartCount ?? 0));
 }
 
-/** The time since when the pod has been ready, in ms since the epoch; 0 if unknown. */
+/** The time at which the pod became ready, in ms since the epoch; 0 if unknown. */
 export function readySinceMs(pod: CachedPod): number {
   const ready = getCondition(pod.status?.conditions, 'Ready');
   return ready?.status === 'True' ? timeMs(ready.lastTransitionTime) : 0;

@@ -2,7 +2,7 @@ import type { LabelSelector } from '@kubelab/api';
 import { compareText } from '@kubelab/component-base/text';
 import type { Cached } from './objects.ts';
 
-/** The selector as messages show it: the form in which a Go program prints it. */
+/** Formats a selector as Go prints it, to match upstream's messages. */
 export function printSelector(selector: Cached<LabelSelector> | undefined): string {
   if (selector === undefined) return 'nil';
   const labels = Object.entries(selector.matchLabels ?? {}).toSorted(([a], [b]) => compareText(a, b));

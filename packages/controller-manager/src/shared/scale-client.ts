@@ -41,7 +41,7 @@ export class ScaleClient {
     }
   }
 
-  /** Upstream's role allows no patch of a scale. An update conflicts with each new status of the target, and is then repeated. */
+  /** Upstream's role does not allow patching a scale. An update conflicts with every status change of the target, so it is retried. */
   async setReplicas(target: ScaleTarget, namespace: string, replicas: number): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       const scale: Scale = { ...(await this.get(target, namespace)), spec: { replicas } };

@@ -23,7 +23,7 @@ export function watchServicesAndPods(
   });
 }
 
-/** Queues the Services that select the pod, but not those that were queued `already`; returns both. */
+/** Queues the Services that select the pod, except those in `already`. Returns all Services queued so far. */
 export function wakeServicesOf(
   services: Informer<Service>,
   pod: CachedPod,

@@ -15,7 +15,7 @@ function start(count: number) {
   return { running, begun, result };
 }
 
-test('each success lets one more call run at a time, up to a limit', async () => {
+test('each success increases the concurrency by one, up to a limit', async () => {
   const { running, begun, result } = start(300);
   const sizes: number[] = [];
   while (running.length > 0) {
@@ -29,7 +29,7 @@ test('each success lets one more call run at a time, up to a limit', async () =>
   assert.deepEqual(await start(0).result, { succeeded: 0 });
 });
 
-test('after a failure no call begins, and those that run are still counted', async () => {
+test('no call starts after a failure, and calls in flight are still counted', async () => {
   const { running, begun, result } = start(10);
   const error = new Error('quota');
   running[0]?.resolve();

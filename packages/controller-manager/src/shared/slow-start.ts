@@ -1,10 +1,10 @@
-/** More requests at a time would only wait in the API server, ahead of those of others. */
+/** More concurrent requests would only queue up in the API server and delay other clients. */
 const AT_ONCE_MAX = 64;
 
 /**
- * Runs `fn` for 0 … count-1: first one at a time, and one more with each success. After a failure it begins no more. If a quota refuses
- * every pod, this costs one request instead of `count` (upstream's `slowStartBatch`). Returns the number of successes and the first
- * failure.
+ * Runs `fn` for 0 … count-1. The concurrency starts at one and grows with each success, and no call starts after a failure. If a
+ * quota rejects every pod, this costs one request instead of `count` (upstream's `slowStartBatch`). Returns the number of successes
+ * and the first error.
  */
 export async function slowStart(
   count: number,
@@ -26,7 +26,7 @@ export async function slowStart(
     }
   };
   workers.push(work());
-  // The list grows meanwhile.
+  // Workers are appended while this loop runs.
   for (const worker of workers) await worker;
   return errors.length === 0 ? { succeeded } : { succeeded, error: errors[0] };
 }

@@ -32,7 +32,7 @@ const start = (prepare: (client: FakeKubeClient) => void) =>
     },
   });
 
-/** A workload as somebody has left it: each revision has the same template, and one pod runs that of the hash `aaa`. */
+/** A pre-existing workload: every revision has the same template, and one pod runs the revision with the hash `aaa`. */
 interface Stored {
   readonly revisions: readonly { hash: string; labels: readonly string[]; isOrphan?: boolean }[];
   readonly isPodOrphan?: boolean;
@@ -49,7 +49,7 @@ function seed(client: FakeKubeClient, type: ResourceType, { revisions, isPodOrph
   for (const { hash, labels: keys, isOrphan } of revisions) {
     client.seed(ControllerRevision, {
       metadata: metadata(`web-${hash}`, Object.fromEntries(keys.map((key) => [key, hash])), isOrphan),
-      // Go wrote this null up to 1.33.
+      // Kubernetes wrote this null up to version 1.33.
       data: {
         spec: { template: { ...template, metadata: { labels, creationTimestamp: null }, $patch: 'replace' } },
       },
@@ -80,7 +80,7 @@ for (const [type, ownLabel] of [
     },
     "upstream's controller has run": { revisions: [{ hash: 'aaa', labels: [ownLabel] }] },
     'an earlier version of kubelab has run': { revisions: [{ hash: 'aaa', labels: both }] },
-    'an earlier version has left with an orphaned twin of its revision': {
+    'an earlier version left with an orphaned duplicate of its revision': {
       revisions: [
         { hash: 'aaa', labels: both },
         { hash: 'zzz', labels: both, isOrphan: true },
@@ -88,7 +88,7 @@ for (const [type, ownLabel] of [
     },
   };
   for (const [past, stored] of Object.entries(cases)) {
-    test(`HIST-1 a ${type.kind} that ${past} keeps its pod and makes no revision`, async (t) => {
+    test(`HIST-1 a ${type.kind} that ${past} keeps its pod and creates no revision`, async (t) => {
       let uid = '';
       const { client, pass, stop } = await start((fake) => (uid = seed(fake, type, stored).metadata.uid));
       t.after(stop);
@@ -136,7 +136,7 @@ for (const [type, ownLabel] of [
   });
 }
 
-test("a daemon has the generation of its template, and a StatefulSet's pod the prefix of its name", async (t) => {
+test('a daemon pod has a template generation label, and a StatefulSet pod has a generateName', async (t) => {
   const daemons = await start((fake) =>
     fake.seed(DaemonSet, web({ 'deprecated.daemonset.template.generation': '3' })),
   );

@@ -3,7 +3,7 @@ import type { ObjectKey } from '@kubelab/client';
 import type { CachedService } from './endpoint-address.ts';
 import type { CachedPod } from './pods.ts';
 
-/** By this annotation proxies know when the change happened that they are about to carry out. */
+/** This annotation tells proxies when the change that they are about to apply happened. */
 export const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';
 
 interface Known {

@@ -15,7 +15,7 @@ export async function ifFree<T>(create: () => Promise<T>): Promise<T | undefined
   return create().catch(ignoring('AlreadyExists'));
 }
 
-/** Merges changes into exactly this version of an object, or of its status. If it has changed, the request fails (Conflict). */
+/** Patches an object or its status, with its uid and resourceVersion as preconditions. Throws Conflict if it has changed. */
 export function patchSeen<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

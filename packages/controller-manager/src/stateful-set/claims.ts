@@ -13,14 +13,14 @@ import type { CachedStatefulSet } from './pod.ts';
 type CachedClaim = Cached<PersistentVolumeClaim>;
 
 /**
- * The owners of a member's claim according to `persistentVolumeClaimRetentionPolicy`. A claim that is to be deleted with its set, or with a
- * member that is scaled down, is owned by that object, and the garbage collector deletes it. Other owners stay, and a claim
- * with another controller is left to that one. Undefined if nothing changes.
+ * The owners of a claim according to `persistentVolumeClaimRetentionPolicy`. A claim that should be deleted with its set, or with a
+ * pod that is scaled down, is owned by that object, and the garbage collector deletes it. Other owners are kept, and a claim that
+ * has another controller gets no new owner. Returns undefined if nothing changes.
  */
 export function claimOwners(
   set: CachedStatefulSet,
   claim: CachedClaim,
-  /** The member's pod, if it is removed by scaling down. */
+  /** The claim's pod, if it is being removed by scaling down. */
   condemned: CachedPod | undefined,
 ): Cached<OwnerReference>[] | undefined {
   const { whenDeleted = 'Retain', whenScaled = 'Retain' } =

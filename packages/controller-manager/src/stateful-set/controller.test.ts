@@ -49,7 +49,7 @@ const setImage = async (harness: Harness, image: string) => {
   await harness.quiet();
 };
 
-test('SS-2 members come one after another, each after the one before is ready, with identity and claims', async (t) => {
+test('SS-2 pods are created in order, each after the previous one is ready, with a stable identity and claims', async (t) => {
   const harness = await start({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] });
   t.after(harness.stop);
   assert.deepEqual(names(harness), ['db-0']);
@@ -69,7 +69,7 @@ test('SS-2 members come one after another, each after the one before is ready, w
   );
 });
 
-test('conditions that others have written into the status stay there', async (t) => {
+test('conditions that other writers added to the status are preserved', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   const condition = { type: 'Checked', status: 'True' };
@@ -81,7 +81,7 @@ test('conditions that others have written into the status stay there', async (t)
   assert.deepEqual([status?.readyReplicas, status?.conditions], [3, [condition]]);
 });
 
-test('SS-1 SS-2 a lost member comes back under its name; scaling down takes the highest first', async (t) => {
+test('SS-1 SS-2 a deleted pod is recreated with the same name, and scaling down starts at the highest ordinal', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   await allReady(harness);
@@ -96,7 +96,7 @@ test('SS-1 SS-2 a lost member comes back under its name; scaling down takes the 
   assert.deepEqual(names(harness), ['db-0']);
 });
 
-test("SS-1 a set that was made anew gets its member as soon as the former set's pod of that name is gone", async (t) => {
+test("SS-1 a recreated set creates its pod as soon as the old set's pod of that name is gone", async (t) => {
   const former = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'former', controller: true };
   const harness = await startHarness((deps) => [statefulSetController(deps)], {
     prepare(client) {
@@ -111,7 +111,7 @@ test("SS-1 a set that was made anew gets its member as soon as the former set's 
   assert.deepEqual(names(harness), ['db-0']);
 });
 
-test('SS-2 scaling down halts while more than one member is unwell', async (t) => {
+test('SS-2 scaling down pauses while more than one pod is unhealthy', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   await allReady(harness);
@@ -131,13 +131,13 @@ test('SS-2 scaling down halts while more than one member is unwell', async (t) =
   assert.deepEqual(names(harness), ['db-0', 'db-1']);
 });
 
-test('Parallel waits for nobody', async (t) => {
+test('Parallel pod management does not wait for other pods', async (t) => {
   const harness = await start({ podManagementPolicy: 'Parallel' });
   t.after(harness.stop);
   assert.deepEqual(names(harness), ['db-0', 'db-1', 'db-2']);
 });
 
-test('SS-3 an update goes from the top down to the partition, one healthy member at a time', async (t) => {
+test('SS-3 an update proceeds from the highest ordinal down to the partition, one healthy pod at a time', async (t) => {
   const harness = await start({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 1 } } });
   t.after(harness.stop);
   await allReady(harness);
@@ -147,13 +147,13 @@ test('SS-3 an update goes from the top down to the partition, one healthy member
   assert.deepEqual(images(harness), ['web:1', 'web:2', 'web:2']);
   await allReady(harness);
   assert.deepEqual(images(harness), ['web:1', 'web:2', 'web:2']);
-  // A member below the partition keeps the old revision when it is recreated.
+  // A pod below the partition keeps the old revision when it is recreated.
   harness.client.removeNow(Pod, 'default/db-0');
   await harness.quiet();
   assert.deepEqual(images(harness), ['web:1', 'web:2', 'web:2']);
 });
 
-test('going back to an old template renumbers its revision, and unused revisions beyond the limit go', async (t) => {
+test('rolling back to an old template renumbers its revision, and unused revisions beyond the limit are deleted', async (t) => {
   const harness = await start({ replicas: 1, revisionHistoryLimit: 1 });
   t.after(harness.stop);
   for (const image of ['web:2', 'web:3', 'web:4', 'web:3']) {
@@ -171,7 +171,7 @@ test('going back to an old template renumbers its revision, and unused revisions
   assert.equal(status?.currentRevision, status?.updateRevision);
 });
 
-test('several members may be updated at a time', async (t) => {
+test('maxUnavailable allows several pods to be updated at once', async (t) => {
   const harness = await start({
     podManagementPolicy: 'Parallel',
     updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } },
@@ -184,7 +184,7 @@ test('several members may be updated at a time', async (t) => {
   assert.deepEqual(images(harness), ['web:2', 'web:2', 'web:2']);
 });
 
-test('claims belong to whom the retention policy says: to the set, and to a member that scaling takes away', async (t) => {
+test('the retention policy makes the set, or a pod that is being scaled down, the owner of its claims', async (t) => {
   const harness = await start({
     replicas: 2,
     podManagementPolicy: 'Parallel',
@@ -205,7 +205,7 @@ test('claims belong to whom the retention policy says: to the set, and to a memb
   assert.deepEqual(owners(), ['StatefulSet/db', 'Pod/db-1']);
 });
 
-test('a claim that is deleted with its member is made anew, before the member or after it', async (t) => {
+test('a claim that is deleted with its pod is recreated, whichever of the two disappears first', async (t) => {
   const harness = await start({
     replicas: 1,
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],
@@ -232,7 +232,7 @@ test('a claim that is deleted with its member is made anew, before the member or
   assert.ok(client.find(PersistentVolumeClaim, key) !== undefined);
 });
 
-test('a set is the controller of the claims that go with it, unless they have another', async (t) => {
+test('a set becomes the controller of the claims that are deleted with it, unless they have another controller', async (t) => {
   const harness = await start({
     replicas: 1,
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],

@@ -3,10 +3,10 @@
  * Reads: statefulsets, pods, persistentvolumeclaims, controllerrevisions (cache).
  * Writes: pods, persistentvolumeclaims, controllerrevisions, statefulsets/status.
  * Invariants
- *   SS-1  at most one pod a name: a member is recreated only when its former pod is gone (the name itself
+ *   SS-1  at most one pod per ordinal: a pod is recreated only when its predecessor is gone (the name itself
  *         guarantees it)
- *   SS-2  in order means one at a time, each only after all before it are available
- *   SS-3  an update goes from the highest ordinal down and never past a member that is not healthy
+ *   SS-2  OrderedReady handles one pod at a time, and only when all lower ordinals are available
+ *   SS-3  an update goes from the highest ordinal down and never past an unhealthy pod
  */
 import {
   isStatus,
@@ -47,14 +47,14 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     watch(enqueue) {
       enqueueSelf(sets, enqueue);
       history.watch(enqueue);
-      // A pod that waits for a node needs a new claim in place of a deleted one.
+      // If the claim of a pending pod is deleted, it has to be recreated.
       claims.addHandler({
         onDelete: ({ metadata }) => {
           for (const set of sets.byNamespace(metadata.namespace ?? ''))
             if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(objectKey(set));
         },
       });
-      // A pod of another owner may have held a member's name, as those of a set that was deleted and made anew do.
+      // A pod of another owner may have been using one of the set's pod names, for example after the set was recreated.
       pods.addHandler({
         onDelete: (pod) => {
           const key = objectKey(pod).replace(/-\d+$/, '');
@@ -82,7 +82,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     try {
       await carryOut(set, members, plan, (name) => (name === names.update ? update : current));
     } finally {
-      // The status tells what is there, also while a quota or admission refuses what is missing.
+      // Keep the status up to date even while a quota or admission rejects the missing pods.
       if (!semanticEqual(set.status, status)) await client.updateStatus(StatefulSet, { ...set, status });
     }
     await history.truncate(
@@ -118,7 +118,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     return await carryOutClaim(client, set, StatefulSet, Pod, claim);
   }
 
-  /** The owners of the claims must be set before a member is deleted, because they decide whether the claims are deleted too. */
+  /** The owners of the claims must be set before a pod is deleted, because they decide whether the claims are deleted too. */
   async function ownClaims(set: CachedStatefulSet, members: readonly CachedPod[]): Promise<void> {
     const start = set.spec.ordinals?.start ?? 0;
     const isCondemned = (ordinal: number) => ordinal < start || ordinal >= start + (set.spec.replicas ?? 1);
@@ -178,7 +178,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     const what = `create Pod ${name} in StatefulSet ${set.metadata.name}`;
     try {
       const leaving = await createClaims(set, ordinal);
-      if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`); // tried again later
+      if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`); // The pass is retried later.
       const pod = statefulPod(set, ordinal, templateOf(revision), revision.metadata.name);
       const created = await ifFree(() => client.create(Pod, pod)); // SS-1
       if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} successful`);

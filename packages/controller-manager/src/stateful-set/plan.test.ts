@@ -11,7 +11,7 @@ const pod = (ordinal: number, revision: string, isReady: boolean) => ({
   status: { phase: 'Running', conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] },
 });
 
-/** `n` is a member of the new revision, `o` one of the old; a capital letter is one that does not work. */
+/** `n` is a pod of the new revision and `o` a pod of the old one. A capital letter means that the pod is unhealthy. */
 const cases: readonly {
   readonly pods: string;
   readonly want: readonly string[];
@@ -37,7 +37,7 @@ for (const { pods, want, parallel = false, max, partition = 0 } of cases) {
   const how = [parallel ? 'parallel' : 'in order', max === undefined ? '' : `maxUnavailable ${max}`].join(
     ' ',
   );
-  test(`an update of ${pods} ${how} from ${partition} on replaces ${want.join(' ') || 'none'}`, () => {
+  test(`updating ${pods} ${how} with partition ${partition} replaces ${want.join(' ') || 'none'}`, () => {
     const spec: StatefulSet['spec'] = {
       replicas: pods.length,
       selector: {},

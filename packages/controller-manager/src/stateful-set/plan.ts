@@ -7,7 +7,7 @@ import { ordinalOf, revisionOfPod, type CachedStatefulSet } from './pod.ts';
 export interface Revisions {
   /** Name of the revision that pods below the partition keep. */
   readonly current: string;
-  /** Name of the revision of the present template. */
+  /** Name of the revision of the current template. */
   readonly update: string;
 }
 
@@ -22,10 +22,9 @@ interface Member {
 }
 
 /**
- * Plans one pass (upstream's `updateStatefulSet`): creates missing members in ascending order, removes surplus ones in descending order,
- * and then updates from the highest ordinal down.
- * SS-2: in order means one at a time, each only after all before it are available. `Parallel` waits for
- * no other pod, except in updates.
+ * Plans one pass (upstream's `updateStatefulSet`): creates missing pods in ascending order, removes surplus ones in descending
+ * order, and then updates from the highest ordinal down. SS-2: `OrderedReady` handles one pod at a time, and only when all lower
+ * ordinals are available. `Parallel` waits for other pods only during updates.
  */
 export function planStatefulSet(
   set: CachedStatefulSet,
@@ -54,7 +53,7 @@ export function planStatefulSet(
       if (inOrder) return assertOneAtATime(plan);
       continue;
     }
-    // If several members are unhealthy, only the lowest may be deleted. The set stops there until someone has intervened.
+    // If several pods are unhealthy, only the one with the lowest ordinal may be deleted. Until then the scale-down is blocked.
     if (inOrder && !isHealthy(pod) && pod !== lowestUnwell) return assertOneAtATime(plan);
     plan.remove.push(pod);
     if (inOrder) return assertOneAtATime(plan);
@@ -68,7 +67,7 @@ function assertOneAtATime(plan: StatefulPlan): StatefulPlan {
   return plan;
 }
 
-/** Members by ordinal (some may be missing), and the pods beyond the set's size, highest first. */
+/** The set's ordinals with their pods (some may be missing), and the surplus pods, highest ordinal first. */
 function split(
   set: CachedStatefulSet,
   pods: readonly CachedPod[],
@@ -103,7 +102,7 @@ function revisionFor(set: CachedStatefulSet, ordinal: number, revisions: Revisio
 }
 
 /**
- * SS-3: an update goes from the highest ordinal down, one member at a time, and never passes one that is not healthy. `maxUnavailable`
+ * SS-3: an update proceeds from the highest ordinal down, one pod at a time, and never skips an unhealthy pod. `maxUnavailable`
  * allows several at once.
  */
 function nextToUpdate(
@@ -130,7 +129,7 @@ function nextToUpdate(
   const budget = Math.max(0, most - members.filter(isUnavailable).length);
   const outdated = highestFirst.filter(isOutdated);
   if (set.spec.podManagementPolicy !== 'Parallel') return podsOf(outdated.slice(0, budget));
-  // Members that do not work are replaced however many others are down, because waiting for them would be useless.
+  // Unavailable pods are replaced regardless of the budget, because that costs no availability.
   const working = outdated.filter((member) => !isUnavailable(member));
   return podsOf([...outdated.filter(isUnavailable), ...working.slice(0, budget)]);
 }
@@ -160,7 +159,7 @@ export function statefulStatus(
   const updated = alive.filter((pod) => revisionOfPod(pod) === revisions.update).length;
   const ready = present.filter(isPodReady).length;
   const wanted = set.spec.replicas ?? 1;
-  // A rollout is complete when every member has the new revision and works. The new revision then becomes the current one.
+  // A rollout is complete when every pod has the new revision and is ready. The new revision then becomes the current one.
   const isOver =
     set.spec.updateStrategy?.type !== 'OnDelete' &&
     updated === wanted &&

@@ -19,7 +19,7 @@ export function podName(set: CachedStatefulSet, ordinal: number): string {
   return `${set.metadata.name}-${ordinal}`;
 }
 
-/** The ordinal in `web-3`; undefined if the name is not that of a member. */
+/** The ordinal in `web-3`; undefined if the name does not belong to this set. */
 export function ordinalOf(set: CachedStatefulSet, pod: CachedPod): number | undefined {
   const prefix = `${set.metadata.name}-`;
   const text = pod.metadata.name.startsWith(prefix) ? pod.metadata.name.slice(prefix.length) : '';
@@ -30,7 +30,7 @@ export function revisionOfPod(pod: CachedPod): string {
   return pod.metadata.labels?.[REVISION_HASH] ?? '';
 }
 
-/** The pod of a member, whose name, host name and volumes are derived from the ordinal. */
+/** The pod for an ordinal, from which its name, host name and volumes are derived. */
 export function statefulPod(
   set: CachedStatefulSet,
   ordinal: number,
@@ -68,7 +68,7 @@ export function statefulPod(
 }
 
 // #region claims-of-member
-/** The claims that a member needs. They remain when the member is deleted. */
+/** The claims that the pod with this ordinal needs. They remain when the pod is deleted. */
 export function claimsFor(set: CachedStatefulSet, ordinal: number): NewObject<PersistentVolumeClaim>[] {
   return (set.spec.volumeClaimTemplates ?? []).map((template) => {
     const claim = copyOf<NewObject<PersistentVolumeClaim>>(template);

@@ -4,7 +4,7 @@ import { Namespace, StorageClass } from '@kubelab/api';
 import { startHarness } from '../testing/harness.ts';
 import { storageClassInstaller } from './controller.ts';
 
-test('SC-1 a new cluster gets its classes once: one that a user deletes stays away', async (t) => {
+test('SC-1 the storage classes are created only once, so a class that a user deletes is not restored', async (t) => {
   const { client, quiet, stop } = await startHarness((deps) => [storageClassInstaller(deps)], {
     prepare: (fake) => void fake.seed(Namespace, { metadata: { name: 'kube-system' }, spec: {} }),
   });

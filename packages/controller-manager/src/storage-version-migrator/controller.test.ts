@@ -4,7 +4,7 @@ import { ConfigMap, StorageVersionMigration } from '@kubelab/api';
 import { startHarness } from '../testing/harness.ts';
 import { storageVersionMigrator } from './controller.ts';
 
-test('SVM-1 a migration writes every object of its resource again, and fails for an unknown one', async (t) => {
+test('SVM-1 a migration rewrites every object of its resource, and fails for an unknown resource', async (t) => {
   const resource = (name: string) => ({ group: '', resource: name });
   const { client, stop } = await startHarness((deps) => [storageVersionMigrator(deps)], {
     prepare(fake) {

@@ -1,9 +1,9 @@
 /**
- * Storage version migrator — writes each object of a resource again, so that the store has it in today's version and with today's key.
+ * Storage version migrator — rewrites each object of a resource, so that etcd has it in the current version and encryption key.
  * Reads: storageversionmigrations, discovery, the resource (live).
  * Writes: patches without a change, storageversionmigrations/status.
  * Invariants
- *   SVM-1  a migration only succeeds after every object that its list had was written since, or is gone
+ *   SVM-1  a migration only succeeds after every listed object has been rewritten or deleted
  */
 import { type Condition, ignoring, isStatus, parseGroupVersion, StorageVersionMigration } from '@kubelab/api';
 import type { ControllerDeps, ControllerSpec, KubeClient } from '@kubelab/client';
@@ -13,7 +13,7 @@ import { patchSeen } from '../shared/writes.ts';
 
 const LOOK_EVERY_MS = 5_000;
 
-/** Asks for migrations instead of watching them: their API is off by default, and a watch of nothing would hold up all controllers. */
+/** Polls for migrations instead of watching them: their API is off by default, and a failing watch would block all controllers. */
 export function storageVersionMigrator({ client, clock }: ControllerDeps): ControllerSpec {
   return {
     name: 'storage-version-migrator',

@@ -24,7 +24,7 @@ function start(taints: Taint[], tolerations: Toleration[]): Promise<Harness> {
   });
 }
 
-test('TE-1 a pod goes when its node gets a taint that it does not tolerate, and not before', async (t) => {
+test('TE-1 a pod is evicted only when its node gets a taint that it does not tolerate', async (t) => {
   const { client, pass, quiet, stop } = await start([], []);
   t.after(stop);
   await pass(60_000);

@@ -29,7 +29,7 @@ export function taintEvictionController({
 }: ControllerDeps): ControllerSpec {
   const nodes = informers.of(Node);
   const pods = informers.of(Pod);
-  /** Pod → the time since when it tolerates its node's taints temporarily. */
+  /** Pod → the time at which it began to tolerate its node's taints temporarily. */
   const tolerating = new Map<ObjectKey, { readonly uid: string; readonly sinceMs: number }>();
   indexByNode(pods);
 

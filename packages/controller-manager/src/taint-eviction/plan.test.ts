@@ -16,20 +16,15 @@ const cases: [
   ['no NoExecute taint', [noSchedule], [], 'forever'],
   ['an untolerated taint', [unreachable], [], 'now'],
   ['tolerated for a while', [unreachable], [forSeconds(300)], { ms: 300_000 }],
-  [
-    'the first of several that match counts',
-    [unreachable],
-    [forSeconds(300), forSeconds(5)],
-    { ms: 300_000 },
-  ],
-  ['no time at all', [unreachable], [forSeconds(0)], 'now'],
-  ['less than no time', [unreachable], [forSeconds(-1)], 'now'],
+  ['the first matching toleration applies', [unreachable], [forSeconds(300), forSeconds(5)], { ms: 300_000 }],
+  ['zero seconds', [unreachable], [forSeconds(0)], 'now'],
+  ['negative seconds', [unreachable], [forSeconds(-1)], 'now'],
   ['tolerated for ever', [unreachable], [{ operator: 'Exists' }], 'forever'],
   ['Equal compares values', [gpu], [{ key: 'gpu', value: 'no' }], 'now'],
   ['Equal is the default operator', [gpu], [{ key: 'gpu', value: 'yes' }], 'forever'],
   ['one of two taints is not tolerated', [gpu, unreachable], [forSeconds(300)], 'now'],
   [
-    'another effect does not tolerate',
+    'a toleration with another effect does not match',
     [gpu],
     [{ key: 'gpu', operator: 'Exists', effect: 'NoSchedule' }],
     'now',
@@ -37,7 +32,7 @@ const cases: [
 ];
 
 for (const [name, taints, tolerations, want] of cases) {
-  test(`a pod's stay under taints: ${name}`, () => {
+  test(`how long a pod may stay on a tainted node: ${name}`, () => {
     assert.deepEqual(stayUnder(taints, tolerations), want);
   });
 }

@@ -36,7 +36,7 @@ export interface RecordedEvent {
 
 const SERVED: readonly ResourceType[] = [Pod, ConfigMap, Namespace, ReplicaSet, Deployment];
 
-/** The API server in memory, with discovery of some resources. */
+/** An in-memory API server that supports discovery of some resources. */
 export class DiscoverableClient extends FakeKubeClient {
   readonly served = [...SERVED];
   readonly #unserved = new Set<string>();
@@ -91,7 +91,7 @@ export class DiscoverableClient extends FakeKubeClient {
   }
 }
 
-/** Controllers with an API server in memory and a clock that the test controls. */
+/** Controllers with an in-memory API server and a fake clock. */
 export interface Harness {
   readonly client: DiscoverableClient;
   readonly clock: FakeClock;

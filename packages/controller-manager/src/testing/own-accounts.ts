@@ -1,4 +1,4 @@
-/** Runs the controller manager as kubeadm starts it, with service accounts, and leads objects through the writes that need rights. */
+/** Runs the controller manager as kubeadm does, with service account credentials, and exercises the writes that need permissions. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -30,7 +30,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { podSpec } from './harness.ts';
 
 export interface Manager {
-  /** The lines of its log that tell of a request for which it had no right. */
+  /** The log lines that report a forbidden request. */
   refusals(): string[];
   stop(): Promise<void>;
 }
@@ -134,7 +134,7 @@ export async function playWorkloads(client: KubeClient): Promise<void> {
     await until('the new StatefulSet has adopted the pods', hasStatus);
     assert.deepEqual(await uids(), before);
     await client.patch(StatefulSet, ref('db'), { spec: { replicas: 1 } });
-    await until('the claim goes with its member', () => isGone(PersistentVolumeClaim, 'data-db-1'));
+    await until('the claim is deleted with its pod', () => isGone(PersistentVolumeClaim, 'data-db-1'));
   }
 
   async function budget(): Promise<void> {
@@ -147,7 +147,7 @@ export async function playWorkloads(client: KubeClient): Promise<void> {
     await client.create(PodDisruptionBudget, { metadata: ref('sum'), spec: { selector, maxUnavailable: 1 } });
     const why = async () => (await all(PodDisruptionBudget))[0]?.status?.conditions?.[0]?.message;
     await until(
-      'the budget names its obstacle',
+      'the budget reports why it is blocked',
       async () => (await why()) === 'jobs.batch does not implement the scale subresource',
     );
   }
@@ -181,7 +181,7 @@ export async function playWorkloads(client: KubeClient): Promise<void> {
     });
     await until('the Endpoints are mirrored', async () => (await all(EndpointSlice)).length === 1);
     await client.delete(Service, ref('outside'));
-    await until('the Endpoints go with the Service', () => isGone(Endpoints, 'outside'));
+    await until('the Endpoints are deleted with the Service', () => isGone(Endpoints, 'outside'));
   }
 
   async function nodes(): Promise<void> {

@@ -6,7 +6,7 @@ import { uncovered } from '../../../apiserver/src/authz/rules.ts';
 import { controllerNamed } from '../controllers.ts';
 import { accountOf } from '../service-account-clients.ts';
 
-/** ROLE-1: notes every request of a controller that the roles of its service account would not allow. */
+/** ROLE-1: records every request of a controller that the roles of its service account would not allow. */
 export class Rights {
   readonly refused = new Set<string>();
   readonly #controller = new AsyncLocalStorage<string>();
@@ -31,7 +31,7 @@ function resourceOf({ resource, subresource }: FakeAction): string {
 }
 
 function isAllowed(controller: string, action: FakeAction): boolean {
-  // The process reads these for the controller, and the harness has one client for both.
+  // In production the process's own client makes this request, but the harness uses one client for both.
   if (controller === 'node-lifecycle-controller' && action.verb === 'list' && action.resource === 'leases')
     return true;
   const subject = accountOf(controller) ?? 'system:kube-controller-manager';
@@ -41,7 +41,7 @@ function isAllowed(controller: string, action: FakeAction): boolean {
   ];
   const held = roles
     .filter(({ subjects = [] }) => subjects.some(({ name }) => name === subject))
-    // The API server in memory knows resources without their groups.
+    // The in-memory API server ignores API groups.
     .flatMap(({ rules = [] }) => rules.map((rule) => ({ ...rule, apiGroups: ['*'] })));
   const wanted = {
     verbs: [action.verb],

@@ -8,7 +8,7 @@ import {
   volumeProtectionController,
 } from './controller.ts';
 
-test('a deleted claim stays while a pod uses it, a deleted volume while it is bound', async (t) => {
+test('a deleted claim is kept while a pod uses it, and a deleted volume while it is bound', async (t) => {
   const { client, pass, stop } = await startHarness(
     (deps) => [claimProtectionController(deps), volumeProtectionController(deps)],
     {
@@ -23,7 +23,7 @@ test('a deleted claim stays while a pod uses it, a deleted volume while it is bo
         });
         const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
         const spec = { nodeName: 'node-1', containers: [{ name: 'c' }], volumes };
-        // It has ended, but its node may still have the volume.
+        // The pod has terminated, but its node may still have the volume mounted.
         const deletionTimestamp = '2026-01-01T00:00:00Z';
         const user = { name: 'user', namespace: 'default', deletionTimestamp };
         fake.seed(Pod, { metadata: user, spec, status: { phase: 'Failed' } });
@@ -46,7 +46,7 @@ test('a deleted claim stays while a pod uses it, a deleted volume while it is bo
   assert.deepEqual(left(), [0, 0]);
 });
 
-test('a class of volume attributes stays while a claim has it', async (t) => {
+test('a deleted VolumeAttributesClass is kept while a claim uses it', async (t) => {
   const { client, pass, stop } = await startHarness((deps) => [attributesClassProtectionController(deps)], {
     prepare(fake) {
       fake.seed(VolumeAttributesClass, { metadata: { name: 'fast' }, driverName: 'disks.example.org' });

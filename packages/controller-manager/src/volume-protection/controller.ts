@@ -66,7 +66,7 @@ export function volumeProtectionController({ client, informers }: ControllerDeps
   };
 }
 
-/** Protects a class that a claim or a volume has, or is about to get. Unlike the others its finalizer is added here, too. */
+/** Protects a class that a claim or volume uses or is switching to. Unlike the other two, this controller also adds its finalizer. */
 export function attributesClassProtectionController({ client, informers }: ControllerDeps): ControllerSpec {
   const classes = informers.of(VolumeAttributesClass);
   const claims = informers.of(PersistentVolumeClaim);
@@ -111,8 +111,8 @@ export function attributesClassProtectionController({ client, informers }: Contr
 }
 
 /**
- * A pod that has ended counts, too, because its node may still have the volume. Only a claim that belongs to the pod itself does not wait
- * for a pod that its kubelet is done with: the pod may be waiting for the claim.
+ * A terminated pod counts too, because its node may still have the volume mounted. The exception is the ephemeral claim of a pod
+ * that its kubelet has shut down, because that pod's deletion may be waiting for the claim.
  */
 function isUser(pod: Cached<Pod>, claim: string): boolean {
   const { spec, metadata } = pod;

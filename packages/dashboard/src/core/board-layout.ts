@@ -7,7 +7,7 @@ export type Density = 'names' | 'tiles' | 'dots' | 'bars';
 export interface BoardLayout {
   readonly columns: number;
   readonly density: Density;
-  /** Whether the head of a node has room for more than the name. */
+  /** Whether a node's header has room for more than the name. */
   readonly isRoomy: boolean;
 }
 
@@ -15,14 +15,14 @@ export interface BoardInput {
   readonly widthPx: number;
   /** The number of pods on each node. */
   readonly podCounts: readonly number[];
-  /** The user's setting: this many steps more or less detail than would be chosen. */
+  /** The user's zoom: this many levels more or less detail than the automatic choice. */
   readonly zoom: number;
 }
 
 const DENSITIES: readonly Density[] = ['names', 'tiles', 'dots', 'bars'];
-/** Least width of a node's box at each density. */
+/** The minimum width of a node's box at each density. */
 const BOX_PX: Readonly<Record<Density, number>> = { names: 250, tiles: 170, dots: 112, bars: 104 };
-/** The most names in one box that people still read. */
+/** The maximum number of pod names in one box. */
 const NAMES_MAX = 14;
 /** With more nodes than this, the board shows no names. */
 const NAMED_NODES_MAX = 12;

@@ -23,7 +23,7 @@ function pod(name: string, more: Partial<PodLike['status']> = {}, hash?: string)
 }
 
 suite('the board', () => {
-  test('few nodes show names, many pods tiles, many nodes dots; zoom goes one step', () => {
+  test('shows names for few nodes, tiles for many pods and dots for many nodes; zoom moves one level', () => {
     const layout = (widthPx: number, nodes: number, pods: number, zoom = 0) =>
       layoutBoard({ widthPx, zoom, podCounts: Array.from({ length: nodes }, () => pods) });
     assert.deepEqual(layout(1000, 3, 4), { columns: 3, density: 'names', isRoomy: true });
@@ -77,7 +77,7 @@ suite('the board', () => {
     assert.equal(selects(undefined, undefined), false);
   });
 
-  test('the cluster is told in a sentence', () => {
+  test('the cluster is summarized in a sentence', () => {
     const node = (name: string, status = 'True') => ({
       metadata: { name },
       status: { conditions: [{ type: 'Ready', status }] },
@@ -101,7 +101,7 @@ suite('the board', () => {
     assert.equal(summarize([], []).headline, 'No node has joined yet.');
   });
 
-  test('a pod that stands for a member is told from others by its scheduler', () => {
+  test('a pod that represents a lab component is recognized by its scheduler name', () => {
     const proxy = pod('kube-proxy-node-1');
     assert.equal(isMemberPod({ ...proxy, spec: { ...proxy.spec, schedulerName: 'kubelab-members' } }), true);
     assert.equal(isMemberPod(pod('web')), false);

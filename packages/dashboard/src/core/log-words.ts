@@ -1,9 +1,9 @@
-/** A summary of one entry of the store's log, without the values. */
+/** A summary of one entry of etcd's log, without the values. */
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
   readonly operation: LogOperation;
-  /** The keys that are written; empty for entries that concern the store itself. */
+  /** The keys that are written; empty for entries that concern etcd itself. */
   readonly keys: readonly string[];
 }
 
@@ -38,7 +38,7 @@ export function entryWords({ operation, keys }: Pick<LogEntry, 'operation' | 'ke
 }
 
 const PREFIX = '/registry/';
-/** Some resources have older names in the store's keys. */
+/** Some resources use legacy names in etcd keys. */
 const OLD_NAMES: Readonly<Record<string, string>> = {
   minions: 'node',
   'services/specs': 'service',

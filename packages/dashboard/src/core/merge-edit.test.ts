@@ -24,8 +24,8 @@ const edited = (from: string, to: string, text = BASE) => {
   return text.replace(from, to);
 };
 
-suite('an edit while others write', () => {
-  test('what a controller wrote meanwhile is taken in, and the edit stays', () => {
+suite('merging an edit with concurrent writes', () => {
+  test("a controller's concurrent change is merged in, and the edit is kept", () => {
     const theirs = edited(
       '"False"',
       '"True"',
@@ -41,7 +41,7 @@ suite('an edit while others write', () => {
     assert.deepEqual(status, { readyReplicas: 6, conditions: [{ type: 'Available', status: 'True' }] });
   });
 
-  test('a field that both have changed is a conflict, with both values', () => {
+  test('a field that both sides changed is a conflict, reported with both values', () => {
     const edit = {
       base: BASE,
       mine: edited('replicas: 6', 'replicas: 5'),
@@ -53,12 +53,12 @@ suite('an edit while others write', () => {
     assert.match(mergeEdit({ ...edit, prefer: 'theirs' })?.text ?? '', /replicas: 9/);
   });
 
-  test('both may change to the same value', () => {
+  test('both sides may change a field to the same value', () => {
     const same = edited('web:1', 'web:2');
     assert.deepEqual(mergeEdit({ base: BASE, mine: same, theirs: same })?.conflicts, []);
   });
 
-  test('items of a list belong together by name', () => {
+  test('list items are matched by name', () => {
     const added = '      - name: log\n        image: log:1\n';
     const theirs = edited('status:', `${added}status:`, edited('web:1', 'web:2'));
     const mine = edited(
@@ -75,7 +75,7 @@ suite('an edit while others write', () => {
     ]);
   });
 
-  test('an item that one side took out is gone, unless the other has changed it', () => {
+  test('an item that one side removed is deleted, unless the other side changed it', () => {
     const without = edited(
       '      - name: web\n        image: web:1\n',
       '      - name: api\n        image: api:1\n',
@@ -100,7 +100,7 @@ suite('an edit while others write', () => {
     });
   });
 
-  test('a text that is no YAML is left to the server to judge', () => {
+  test('invalid YAML is left for the server to report', () => {
     assert.equal(mergeEdit({ base: BASE, mine: 'a: [', theirs: BASE }), undefined);
   });
 });

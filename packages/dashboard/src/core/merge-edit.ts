@@ -135,7 +135,7 @@ function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** True for lists whose items have names of their own: containers, variables, volumes, conditions. */
+/** True for lists whose items have unique names, such as containers, variables, volumes and conditions. */
 function isNamedList(value: unknown): value is readonly Fields[] {
   if (!Array.isArray(value) || !value.every(isFields)) return false;
   const names = value.map(nameOf);

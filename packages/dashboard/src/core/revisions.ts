@@ -1,5 +1,5 @@
 /**
- * Finds the revision that the store had at a given time. The store does not record that, but each node renews its Lease every second or so.
+ * Finds the revision that etcd had at a given time. etcd does not record that, but each node renews its Lease every second or so.
  * A Lease that is read at an earlier revision therefore shows the time of that revision, and the search can narrow down the range between
  * known pairs. Pure.
  */

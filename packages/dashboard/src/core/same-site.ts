@@ -1,4 +1,4 @@
-/** The headers by which the origin of a request is judged. */
+/** The request data that is used to check where a request comes from. */
 export interface RequestOrigin {
   readonly method?: string | undefined;
   readonly host?: string | undefined;
@@ -10,13 +10,13 @@ export interface RequestOrigin {
 const LOOPBACK = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
 
 /**
- * DASH-2: requests with a foreign Host (DNS rebinding), a foreign Origin or from other sites are refused.
- * Returns the reason, or undefined for a request of the dashboard's own page.
+ * DASH-2: requests with a foreign Host (DNS rebinding), with a foreign Origin or from other sites are rejected. Returns the reason,
+ * or undefined for a request from the dashboard itself.
  */
 export function refusal({ method = 'GET', host = '', origin, site }: RequestOrigin): string | undefined {
   if (!LOOPBACK.test(host)) return 'the dashboard is served on loopback only: open it as http://127.0.0.1';
   if (origin !== undefined && origin !== `http://${host}`) return 'cross-origin requests are not allowed';
-  // A link on another page may lead here, but other sites may make no other requests.
+  // Other sites may link to the dashboard, but may not make any other requests.
   if ((site === 'cross-site' || site === 'same-site') && method !== 'GET')
     return 'cross-origin requests are not allowed';
   return undefined;

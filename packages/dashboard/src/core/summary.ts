@@ -3,7 +3,7 @@ import { isTerminating } from '@kubelab/api/pods';
 import type { NodeLike, PodLike } from '@kubelab/inspect/objects';
 import { podState } from './pod-state.ts';
 
-/** The cluster's state in one or two sentences, shown at the top of the page. */
+/** The cluster's state in one or two sentences, shown at the top of the UI. */
 export interface Summary {
   readonly headline: string;
   readonly detail: string;

@@ -20,15 +20,15 @@ spec:
         - name: side
 `;
 
-suite('texts of the page', () => {
-  test("users' text stays text: control characters are shown, long lines are cut", () => {
+suite('text formatting', () => {
+  test('user text is displayed safely: control characters are made visible, and long lines are truncated', () => {
     assert.equal(plainText('a\u0000b\u001b[2Jc\u007f\u202ed\te'), 'a␀b␛[2Jc␡\ufffdd\te');
     assert.equal(plainText('<b>x</b>'), '<b>x</b>');
     assert.equal(plainText('x'.repeat(1_000_000), 3), 'xxx … 999997 more characters');
     assert.equal(withoutColours('\u001b[31mred\u001b[0m'), 'red');
   });
 
-  test('a refusal of the server is shown at its line, or at the nearest that is there', () => {
+  test("a validation error is shown at its field's line, or at the nearest parent", () => {
     const cases: readonly (readonly [string, number | undefined])[] = [
       ['spec.replicas', 6],
       ['spec.template.spec.containers[0].image', 11],
@@ -43,7 +43,7 @@ suite('texts of the page', () => {
     assert.equal(lineOfField('a: [', 'a'), 1);
   });
 
-  test('entries of the log are told in words', () => {
+  test('Raft log entries are summarized in plain language', () => {
     const cases: readonly (readonly [string, string])[] = [
       ['/registry/deployments/default/web', 'deployment default/web'],
       ['/registry/minions/node-1', 'node node-1'],
@@ -61,8 +61,8 @@ suite('texts of the page', () => {
   });
 });
 
-suite('back in time', () => {
-  /** A store whose revision rises by 4 a second, with a pause in between, seen as the page sees it. */
+suite('viewing the past', () => {
+  /** Simulates an etcd whose revision grows by 4 per second, with one pause. */
   const timeAt = (revision: number) => (revision <= 2000 ? revision * 250 : revision * 250 + 600_000);
   const search = (timeMs: number, floor: number) => {
     let marks: readonly Known[] = [{ revision: 4000, timeMs: timeAt(4000) }];
@@ -76,7 +76,7 @@ suite('back in time', () => {
     return undefined;
   };
 
-  test('the revision of a time is found in a few reads', () => {
+  test('the revision at a given time is found in a few reads', () => {
     for (const timeMs of [timeAt(3990), timeAt(3000), timeAt(2001) + 10, timeAt(1500), timeAt(40)]) {
       const found = search(timeMs, 1);
       assert.ok(found, String(timeMs));
@@ -88,11 +88,11 @@ suite('back in time', () => {
     assert.equal(search(Number.MAX_SAFE_INTEGER, 1)?.revision, 4000);
   });
 
-  test('before the oldest revision there is, the oldest is shown', () => {
+  test('a time before the oldest available revision gives the oldest revision', () => {
     assert.equal(search(0, 3500)?.revision, 3500);
   });
 
-  test('two moments differ by what was added, removed and changed, bookkeeping aside', () => {
+  test('the diff of two moments lists added, removed and changed objects, and ignores bookkeeping fields', () => {
     const object = (uid: string, resourceVersion: string, replicas = 1) => ({
       metadata: { name: uid, uid, resourceVersion },
       spec: { replicas, list: [1] },

@@ -8,8 +8,8 @@ const secret = visitSecret('a private key');
 const other = visitSecret('the private key of another lab');
 const iv = new Uint8Array(12);
 
-suite('who may visit the dashboard', () => {
-  test('DASH-1 a key opens the lab it was made for, until it expires', () => {
+suite('dashboard access', () => {
+  test('DASH-1 a key is valid only for its own lab, and until it expires', () => {
     const key = makeKey(secret, 1000);
     assert.equal(checkKey(secret, key, 2000), 'valid');
     assert.equal(checkKey(secret, key, 1001 + KEY_VALID_MS), 'expired');
@@ -19,7 +19,7 @@ suite('who may visit the dashboard', () => {
       assert.equal(checkKey(secret, forged, 2000), 'wrong');
   });
 
-  test('DASH-1 a cookie holds for its lab and its time, and hides the token', () => {
+  test('DASH-1 a cookie is valid only for its own lab and lifetime, and does not reveal the token', () => {
     const cookie = sealVisitor(secret, { untilMs: 5000, token: 'abc' }, iv);
     assert.deepEqual(openVisitor(secret, cookie, 4999), { untilMs: 5000, token: 'abc' });
     assert.equal(openVisitor(secret, cookie, 5000), undefined);
@@ -31,20 +31,24 @@ suite('who may visit the dashboard', () => {
 
   const host = '127.0.0.1:6480';
   const cases: readonly (readonly [string, Parameters<typeof refusal>[0], boolean])[] = [
-    ['an address that was typed in', { host, site: 'none' }, false],
-    ['a request of the page', { host, origin: `http://${host}`, method: 'POST', site: 'same-origin' }, false],
+    ['a URL that the user typed', { host, site: 'none' }, false],
+    [
+      'a request from the dashboard itself',
+      { host, origin: `http://${host}`, method: 'POST', site: 'same-origin' },
+      false,
+    ],
     ['localhost, through a tunnel on another port', { host: 'localhost:9000' }, false],
-    ['a link on another page', { host, site: 'cross-site' }, false],
-    ['a name that leads to loopback', { host: 'evil.example:6480' }, true],
-    ['a name that begins like loopback', { host: '127.0.0.1.evil.example:6480' }, true],
+    ['a link from another site', { host, site: 'cross-site' }, false],
+    ['a foreign host name that resolves to loopback', { host: 'evil.example:6480' }, true],
+    ['a host name that only starts like a loopback name', { host: '127.0.0.1.evil.example:6480' }, true],
     ['no host', {}, true],
-    ['a request of another page', { host, origin: 'http://evil.example' }, true],
-    ['a request of another port', { host, origin: 'http://127.0.0.1:3000' }, true],
+    ['a request from another site', { host, origin: 'http://evil.example' }, true],
+    ['a request from another port', { host, origin: 'http://127.0.0.1:3000' }, true],
     ['a sandboxed page', { host, origin: 'null', method: 'POST' }, true],
-    ['a write of another site without an origin', { host, method: 'POST', site: 'cross-site' }, true],
+    ['a cross-site write without an Origin', { host, method: 'POST', site: 'cross-site' }, true],
   ];
   for (const [title, request, isRefused] of cases) {
-    test(`DASH-2 ${title} is ${isRefused ? 'refused' : 'served'}`, () => {
+    test(`DASH-2 ${title} is ${isRefused ? 'rejected' : 'served'}`, () => {
       assert.equal(refusal(request) !== undefined, isRefused);
     });
   }

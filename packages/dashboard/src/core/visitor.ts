@@ -1,9 +1,8 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 
 /**
- * Decides who may open the page. The address that `kubelab open` prints contains a key, which the page exchanges for a cookie. Both are
- * derived from one secret, so the dashboard need not store its visitors.
- * DASH-1: without a valid key or cookie no data of the lab is served.
+ * Decides who may open the dashboard. The URL that `kubelab open` prints contains a key, which is exchanged for a cookie. Both are
+ * derived from one secret, so the server stores no sessions. DASH-1: no lab data is served without a valid key or cookie.
  */
 export const VISIT_VALID_MS = 7 * 24 * 3_600_000;
 
@@ -26,7 +25,7 @@ export function sealVisitor(secret: Uint8Array, visitor: Visitor, iv: Uint8Array
   return Buffer.concat([iv, cipher.getAuthTag(), text]).toString('base64url');
 }
 
-/** Returns undefined for a value that was not made with this secret, and for an expired visit. */
+/** Returns undefined if the value was not sealed with this secret, or if the session has expired. */
 export function openVisitor(secret: Uint8Array, value: string, nowMs: number): Visitor | undefined {
   const bytes = Buffer.from(value, 'base64url');
   if (bytes.length <= IV_BYTES + TAG_BYTES) return undefined;
@@ -37,7 +36,7 @@ export function openVisitor(secret: Uint8Array, value: string, nowMs: number): V
     const visitor = JSON.parse(text.toString('utf8')) as Visitor;
     return visitor.untilMs > nowMs ? visitor : undefined;
   } catch {
-    // A cookie of another lab, or one that was changed, counts as none.
+    // A cookie from another lab, or a modified one, is ignored.
     return undefined;
   }
 }

@@ -24,7 +24,7 @@ export interface ApiOptions {
 }
 
 const SOCKETS_MAX = 64;
-/** Time limit for the beginning of an answer. It also fits watches and followed logs, which begin at once. */
+/** The timeout for the response headers. It also suits watches and followed logs, whose headers arrive at once. */
 const ANSWER_MS = 15_000;
 
 /** Sends requests to the API servers, trying one after the other until one answers. */
@@ -44,7 +44,7 @@ export class Api {
     return { server: this.#server(), ca, servername: serverName, ...identity };
   }
 
-  /** Resolves to the response once its head is there; the caller reads the body. Rejects if no server answers. */
+  /** Resolves when the response headers have arrived; the caller reads the body. Rejects if no server responds. */
   async send(asked: ApiRequest): Promise<IncomingMessage> {
     for (let tries = 1; ; tries++) {
       try {
@@ -63,7 +63,7 @@ export class Api {
     return this.#options.servers.length;
   }
 
-  /** Like `send`, for what only one server knows. */
+  /** Like `send`, but to one specific server. */
   sendTo(index: number, asked: ApiRequest): Promise<IncomingMessage> {
     return this.#sendOnce(asked, this.#options.servers[index]);
   }

@@ -16,7 +16,7 @@ import type { Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 import type { TutorLink } from './tutor-link.ts';
 
-/** If more than this waits for a slow page, the stream from the API is paused until the page has caught up. */
+/** If more than this is buffered for a slow browser, the stream from the API is paused until the browser catches up. */
 const BUFFERED_BYTES_MAX = 4 * 1024 * 1024;
 const CATCH_UP_MS = 50;
 const ERROR_CHARACTERS_MAX = 4000;
@@ -27,7 +27,7 @@ interface OpenStream {
   size?(columns: number, rows: number): void;
 }
 
-/** Serves one page's WebSocket: its watches, followed logs and terminals, each with the visitor's own permissions. */
+/** Serves one browser tab's WebSocket: its watches, followed logs and terminals, all with the user's own permissions. */
 export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tutor: TutorLink): void {
   const streams = new Map<number, OpenStream>();
   const tell = (id: number, kind: StreamEvent, text?: string) => {
@@ -79,7 +79,7 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
     }
   }
 
-  /** DASH-5: only the administrator reaches a lesson, because its terminal is root on a node. */
+  /** DASH-5: only the administrator can access a lesson, because its terminal is a root shell on a node. */
   function lesson(id: number, path: string): void {
     if (visitor.token !== undefined) {
       tell(id, 'end', 'Only the administrator of the lab can run a lesson.');

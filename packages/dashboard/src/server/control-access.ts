@@ -12,8 +12,8 @@ export type ControlAccess =
   | { readonly type: 'refused'; readonly code: 401 | 403; readonly message: string };
 
 /**
- * What a visitor's token may have of the control service, which itself knows the dashboard's identity only.
- * DASH-4: the control service shows a token no more than it may list, and acts only for administrators.
+ * Authorizes a user's token for the control service, which itself only sees the dashboard's identity. DASH-4: the control service
+ * shows a user only what that user may list, and acts only for administrators.
  */
 export async function controlAccess(
   api: Api,
@@ -33,7 +33,7 @@ export async function controlAccess(
       : "only a cluster administrator can control the lab's members";
     return { type: 'refused', code: 403, message };
   }
-  // The entries of the store's log name objects of every kind, Secrets among them.
+  // Raft log entries name objects of every kind, including Secrets.
   const isWhole = !isLog || (await review(api, token, { verb: 'list', ...EVERYTHING })) === 'allowed';
   return { type: isWhole ? 'whole' : 'without-entries' };
 }

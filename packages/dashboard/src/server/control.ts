@@ -11,10 +11,10 @@ export interface ControlOptions {
 }
 
 const ANSWER_MS = 60_000;
-/** "Go back here" waits for members to start and for pods to end. */
+/** "Go back here" waits for components to start and for pods to terminate. */
 const ACTION_MS = 300_000;
 
-/** A client of the service that kills, pauses and cuts off members of this lab. */
+/** A client of the control service, which kills, pauses and disconnects the lab's nodes and components. */
 export class Control {
   readonly #options: ControlOptions;
   readonly #url: URL;

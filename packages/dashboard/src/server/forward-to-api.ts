@@ -3,7 +3,7 @@ import { errorMessage, readAtMost } from '@kubelab/component-base';
 import type { Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 
-/** Prefix of the page's requests to the Kubernetes API. */
+/** Prefix of the UI's requests to the Kubernetes API. */
 export const API_PREFIX = '/k8s';
 
 /** The same limit as the API server's own. */
@@ -13,9 +13,8 @@ const PASSED_ON = ['accept', 'content-type', 'if-none-match'] as const;
 const PASSED_BACK = ['content-type', 'etag', 'warning', 'retry-after', 'audit-id'] as const;
 
 /**
- * Headers that make every answer of the API plain data. A page that a pod serves through the API's proxy must not run with the permissions
- * of the dashboard.
- * DASH-3: every answer of the API is sandboxed.
+ * Headers that make the browser treat every API response as inert data. A page that a pod serves through the API's proxy must not
+ * run with the dashboard's permissions. DASH-3: every API response is sandboxed.
  */
 const AS_DATA = {
   'content-security-policy': "default-src 'none'; sandbox",
@@ -23,7 +22,7 @@ const AS_DATA = {
   'cache-control': 'no-store',
 } as const;
 
-/** Forwards a request to the API server with the visitor's identity, and returns the answer. */
+/** Forwards a request to the API server with the user's identity, and relays the response. */
 export async function forwardToApi(
   api: Api,
   visitor: Visitor,
@@ -55,7 +54,7 @@ export async function forwardToApi(
   }
 }
 
-/** Answers with an error in the API's form, so that the page has to know one form only. */
+/** Sends an error as a Kubernetes `Status`, so that the UI only has to handle one error format. */
 export function answer(response: ServerResponse, code: number, message: string, reason?: string): void {
   const status = { kind: 'Status', apiVersion: 'v1', status: 'Failure', code, message, reason };
   response.writeHead(code, { 'content-type': 'application/json', ...AS_DATA }).end(JSON.stringify(status));

@@ -1,2 +1,2 @@
-/** `node:https` is only loaded for the first request, because an idle dashboard can do without its memory. */
+/** `node:https` is loaded on the first request, to save memory while the dashboard is idle. */
 export const https = () => process.getBuiltinModule('node:https');

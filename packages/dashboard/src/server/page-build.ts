@@ -8,13 +8,13 @@ const PACKAGE = resolve(import.meta.dirname, '../..');
 const PAGE = join(PACKAGE, 'page');
 const BUILD_TIMEOUT_MS = 180_000;
 const ERROR_CHARACTERS_MAX = 4000;
-/** A file beside the built page with the hash of the sources that it was built from. */
+/** A file beside the built UI with the hash of the sources that it was built from. */
 export const STAMP_FILE = 'sources.sha256';
 
 export type BuildState = 'built' | 'building' | { readonly error: string };
 
 /**
- * The built page. In a checkout it is rebuilt when its sources have changed; a published package contains the built page and no sources.
+ * The built UI. In a checkout it is rebuilt when its sources have changed; a published package contains the built UI and no sources.
  */
 export class PageBuild {
   readonly folder = join(PACKAGE, 'dist');
@@ -72,7 +72,7 @@ function build(): Promise<void> {
 
 function isCurrent(folder: string): boolean {
   if (!existsSync(join(folder, 'index.html'))) return false;
-  // Without the build tools, as in the members' image, the page is served as it is.
+  // Without the build tools, as in the container image, the existing build is served.
   if (!existsSync(join(PAGE, 'build.ts')) || !hasBuilder()) return true;
   const stamp = join(folder, STAMP_FILE);
   return existsSync(stamp) && readFileSync(stamp, 'utf8') === sourcesHash();
@@ -87,7 +87,7 @@ function hasBuilder(): boolean {
   }
 }
 
-/** A hash of everything that the page is built from. */
+/** A hash of everything that the UI is built from. */
 export function sourcesHash(): string {
   const hash = createHash('sha256');
   for (const folder of ['page', 'src/core', '../inspect/src/core', '../ui-common/src/core']) {

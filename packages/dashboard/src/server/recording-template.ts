@@ -2,10 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PageBuild } from './page-build.ts';
 
-/** The page without a recording, beside the built page. */
+/** The HTML template for recordings, which is stored next to the built UI. */
 export const TEMPLATE_FILE = 'recording.html';
 
-/** In a checkout this builds the page if its sources have changed. */
+/** In a checkout this builds the UI if its sources have changed. */
 export async function recordingTemplate(): Promise<string> {
   const build = new PageBuild();
   const state = await build.finished();

@@ -104,7 +104,7 @@ suite('the dashboard server', () => {
     return cookie.split(';')[0] ?? '';
   }
 
-  test('DASH-1 without a key the API, the members and the session are closed', async () => {
+  test('DASH-1 without a key, the API, the control service and the session are inaccessible', async () => {
     for (const path of ['/k8s/api/v1/pods', '/control/v1/lab', '/session', '/demo']) {
       const response = await fetch(`${base}${path}`, { headers: { cookie: 'kubelab-80=abc' } });
       assert.equal(response.status, 401, path);
@@ -113,7 +113,7 @@ suite('the dashboard server', () => {
     assert.equal(asked.length, 0);
   });
 
-  test("DASH-3 what the API answers is sandboxed, and the browser's cookies do not reach it", async () => {
+  test("DASH-3 API responses are sandboxed, and the browser's cookies are not forwarded to the API", async () => {
     const cookie = await enter();
     const response = await fetch(`${base}/k8s/api/v1/pods?limit=1`, { headers: { cookie } });
     assert.equal(await response.text(), '<script>alert(1)</script>');
@@ -124,7 +124,7 @@ suite('the dashboard server', () => {
     assert.equal(asked.at(-1)?.headers.cookie, undefined);
   });
 
-  test('a pasted token is used from then on, and an empty one ends that', async () => {
+  test('a pasted token is used for later requests, and an empty token switches back to the administrator', async () => {
     const cookie = await enter();
     const give = (token: string) =>
       fetch(`${base}/session`, { method: 'POST', headers: { cookie }, body: JSON.stringify({ token }) });
@@ -137,7 +137,7 @@ suite('the dashboard server', () => {
     assert.equal((await give('x'.repeat(5000))).status, 400);
   });
 
-  test('DASH-4 a token sees members and the names in the store only as far as it may list them', async () => {
+  test('DASH-4 a token sees components and etcd keys only if it may list them', async () => {
     const cases = [
       ['nonsense', [401, 401, 401, 401], undefined],
       ['nobody', [403, 403, 403, 403], undefined],
@@ -174,7 +174,7 @@ suite('the dashboard server', () => {
     }
   });
 
-  test("DASH-5 a lesson's terminal is the administrator's alone, and its tutor needs a key", async (t) => {
+  test("DASH-5 only the administrator can use a lesson's terminal, and the tutor needs a key", async (t) => {
     const connect = async (path: string, headers: Record<string, string>) => {
       const socket = new WebSocket(`${base}${path}`, { headers });
       t.after(() => socket.terminate());
@@ -206,7 +206,7 @@ suite('the dashboard server', () => {
     );
   });
 
-  test('the page is plain about being built', async () => {
+  test('a plain page is served while the UI is being built', async () => {
     const response = await fetch(base);
     assert.equal(response.status, 503);
     assert.match(await response.text(), /Building the dashboard/);

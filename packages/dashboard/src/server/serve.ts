@@ -116,10 +116,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     );
   }
 
-  /**
-   * GET returns the present identity. POST `{token}` switches to the user of the token, and without a token back to the lab's
-   * administrator.
-   */
+  /** GET returns the current identity. POST `{token}` switches to the token's user, or back to the lab's administrator if it is empty. */
   async function session(
     visitor: Visitor,
     request: IncomingMessage,
@@ -152,7 +149,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     const method = request.method ?? 'GET';
     const access = await controlAccess(api, visitor.token, method, path);
     if (access.type === 'refused') {
-      // By the reason the page tells a refused token from a missing key.
+      // The UI uses the reason to distinguish a rejected token from a missing key.
       answer(response, access.code, access.message, access.code === 401 ? 'Unauthorized' : 'Forbidden');
       return;
     }
@@ -199,7 +196,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     accepting.handleUpgrade(request, socket, head, (open) => serveChannel(open, api, visitor, tutor));
   }
 
-  /** The tutor shows a key in a header, which no page can set for a WebSocket. */
+  /** The tutor sends its key in a header, which web pages cannot set on a WebSocket. */
   async function admitTutor(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     if (checkKey(secret, String(request.headers[TUTOR_KEY_HEADER]), clock.now()) !== 'valid') {
       socket.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\n\r\n');

@@ -39,7 +39,7 @@ function headers(nonce: string): Record<string, string> {
   };
 }
 
-/** The page's static files. They are the same for all visitors, so no key is needed. */
+/** The UI's static files. They are the same for all visitors, so no key is needed. */
 export class Site {
   readonly #build: PageBuild;
   readonly #makeNonce: () => string;
@@ -69,7 +69,7 @@ export class Site {
     else await this.#index(response);
   }
 
-  /** Answers with a page without scripts; `refreshSeconds` loads `/` after that time. */
+  /** Sends a plain page without scripts. With `refreshSeconds`, it loads `/` after that time. */
   plain(response: ServerResponse, code: number, body: string, refreshSeconds?: number): void {
     const nonce = this.#makeNonce();
     const refresh =

@@ -34,7 +34,7 @@ export async function gatherTraces(
   );
   const steps = parts.flatMap((part) => part.steps);
   const oldest = steps.reduce((least, { revision = Infinity }) => Math.min(least, revision), Infinity);
-  // A trace says by itself that indexes are missing.
+  // Errors can be ignored, because the trace itself reports that indexes are missing.
   const entries =
     control === undefined || oldest === Infinity
       ? {}
@@ -81,7 +81,7 @@ async function readRing(
   }
 }
 
-/** Asks the member of the store that is furthest ahead. */
+/** Asks the etcd member with the highest applied index. */
 async function raftEntries(
   control: Control,
   since: number,

@@ -7,13 +7,13 @@ export const NO_TUTOR = 'No lesson is running in this lab.';
 export interface TutorHandlers {
   onData(text: string): void;
   onEnd(why: string): void;
-  /** Whether the page has to catch up before it gets more. */
+  /** Whether the browser must catch up before it gets more data. */
   isBehind(): boolean;
 }
 
 const CATCH_UP_MS = 50;
 
-/** Passes the pages' streams of a lesson to the tutor, which `kubelab learn` runs on the user's machine and which connects to here. */
+/** Relays lesson streams between browsers and the tutor, which `kubelab learn` runs on the user's machine and which connects here. */
 export class TutorLink {
   #socket: WebSocket | undefined;
   readonly #streams = new Map<number, TutorHandlers>();

@@ -9,7 +9,7 @@ const response = (answers: Answer[], more: Partial<Packet> = {}) =>
   encode({ type: 'response', id: 1, questions: [{ type: 'A', name: 'example.org' }], answers, ...more });
 const address = (ttl: number): Answer => ({ type: 'A', name: 'example.org', ttl, data: '192.0.2.1' });
 
-test('an answer is kept for as long as its records allow, and each asker gets its own id and spelling', () => {
+test('an answer is cached for the TTL of its records, and each client gets its own ID and letter case back', () => {
   const cache = new AnswerCache();
   cache.set('k', response([address(20), address(8)]), 0, 30);
   const kept = cache.get('k', query('Example.ORG', 77), 5000);
@@ -25,7 +25,7 @@ test('an answer is kept for as long as its records allow, and each asker gets it
   assert.equal(cache.get('k', query('example.org', 1), 30_000), undefined);
 });
 
-test('"no" is kept for the time that its zone says, and what says no time is not kept', () => {
+test('a negative answer is cached for the time in its SOA record, and an answer without a TTL is not cached', () => {
   const cache = new AnswerCache();
   const data = { mname: 'ns', rname: 'host', serial: 1, refresh: 1, retry: 1, expire: 1, minimum: 4 };
   const soa: Answer = { type: 'SOA', name: 'org', ttl: 900, data };

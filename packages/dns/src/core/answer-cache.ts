@@ -1,13 +1,13 @@
 /**
- * Caches answers of upstream servers for as long as their records allow. The original bytes are kept, because only they contain all kinds
- * of records completely. Pure: the time is passed in.
+ * Caches upstream answers for the TTL of their records. The original bytes are stored, because decoding would not preserve every
+ * record type. Pure: the time is passed in.
  */
 const HEADER_BYTES = 12;
 const OPT = 41;
 const SOA = 6;
 const NXDOMAIN = 3;
 const TRUNCATED = 0x02;
-/** CoreDNS' default size of its cache. */
+/** The default cache size of CoreDNS. */
 const ANSWERS_MAX = 9984;
 
 interface Kept {
@@ -25,7 +25,7 @@ interface TtlField {
 export class AnswerCache {
   readonly #answers = new Map<string, Kept>();
 
-  /** The cached answer with the id and spelling of the new question, and with the remaining time to live. */
+  /** The cached answer, with the ID and letter case of the new query and the remaining TTL. */
   get(key: string, query: Uint8Array, nowMs: number): Uint8Array | undefined {
     const kept = this.#answers.get(key);
     if (kept === undefined) return undefined;
@@ -40,14 +40,14 @@ export class AnswerCache {
     return message;
   }
 
-  /** Keeps an answer if it says how long it is valid. */
+  /** Caches an answer if it has a TTL. */
   set(key: string, message: Uint8Array, nowMs: number, secondsMax: number): void {
     const found = readTtls(message);
     if (found === undefined) return;
     const seconds = Math.min(found.seconds, secondsMax);
     if (seconds <= 0) return;
     this.#answers.delete(key);
-    // The oldest one makes room.
+    // Evict the oldest entry.
     if (this.#answers.size >= ANSWERS_MAX) this.#answers.delete(this.#answers.keys().next().value ?? '');
     this.#answers.set(key, { message, ttls: found.ttls, atMs: nowMs, untilMs: nowMs + seconds * 1000 });
   }
@@ -57,7 +57,7 @@ export class AnswerCache {
   }
 }
 
-/** A copy with the id and the question of this query: resolvers compare both, letter by letter. */
+/** A copy of the answer with this query's ID and question, because resolvers compare both case-sensitively. */
 export function answerFor(query: Uint8Array, answer: Uint8Array): Uint8Array {
   const copy = Uint8Array.from(answer);
   copy.set(query.subarray(0, 2));
@@ -66,7 +66,7 @@ export function answerFor(query: Uint8Array, answer: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Where the records' times stand, and the shortest of them; undefined if the answer is not to be kept. */
+/** The offsets of the records' TTL fields, and the shortest TTL; undefined if the answer must not be cached. */
 function readTtls(
   message: Uint8Array,
 ): { readonly ttls: readonly TtlField[]; readonly seconds: number } | undefined {
@@ -98,16 +98,16 @@ function readTtls(
     }
     if (type === SOA) {
       hasSoa = true;
-      // Its last field is the time for "no" (RFC 2308 §5).
+      // The last field of an SOA record is the TTL for negative answers (RFC 2308 §5).
       if (answerCount === 0) seconds = Math.min(seconds, bytes.getUint32(end - 4));
     }
     offset = end;
   }
-  // A negative answer without this record does not say how long it is valid.
+  // A negative answer without an SOA record has no TTL.
   return answerCount === 0 && !hasSoa ? undefined : { ttls, seconds };
 }
 
-/** The offset behind a name; undefined if the message ends within it. */
+/** The offset after a name; undefined if the message ends within it. */
 function skipName(message: Uint8Array, start: number): number | undefined {
   for (let offset = start; offset < message.length; ) {
     const length = message[offset] ?? 0;

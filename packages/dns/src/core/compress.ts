@@ -4,8 +4,8 @@ const POINTER = 0xc000;
 const PLACES_MAX = 0x3fff;
 
 /**
- * Compresses the owner names of a message by pointers to earlier names with the same ending, as every DNS server does. Twenty addresses of
- * one name then fit into a datagram of 512 bytes. `dns-packet` writes each name in full. Names within a record's data are not compressed.
+ * Compresses the owner names in a message with pointers to earlier names that have the same suffix, because `dns-packet` writes each
+ * name in full. Twenty addresses for one name then fit into a 512-byte datagram. Names in record data are not compressed.
  */
 export function compressNames(message: Uint8Array): Uint8Array {
   const view = new DataView(message.buffer, message.byteOffset, message.byteLength);
@@ -22,7 +22,7 @@ export function compressNames(message: Uint8Array): Uint8Array {
   };
   const copyName = () => {
     while (message[read] !== 0) {
-      // Labels are compared as bytes. Another spelling of the same name is only not compressed.
+      // Labels are compared as bytes, so a name in a different letter case just stays uncompressed.
       const ending = nameKey(message, read);
       const place = places.get(ending.key);
       if (place !== undefined) {

@@ -26,18 +26,18 @@ corp.example:53 eu.corp.example {
 }
 `;
 
-test('hosts, forward and cache of a Corefile have their effect, and what has none is told', () => {
+test('the hosts, forward and cache plugins of a Corefile take effect, and unsupported settings are reported', () => {
   const config = parseCorefile(COREFILE);
   assert.deepEqual(config.hosts.get('registry.example'), ['192.0.2.5', 'fd00::5']);
   assert.deepEqual(config.hosts.get('mirror.example'), ['192.0.2.5']);
   assert.equal(config.cacheSeconds, 10);
-  assert.deepEqual(config.notices, ['the plugin rewrite is not served']);
+  assert.deepEqual(config.notices, ['the plugin rewrite is not supported']);
   assert.deepEqual(serversFor(config, 'git.CORP.example.'), ['10.1.2.3', '10.1.2.4:5353']);
   assert.deepEqual(serversFor(config, 'corp.example'), ['10.1.2.3', '10.1.2.4:5353']);
   for (const other of ['notcorp.example', 'example.org']) assert.equal(serversFor(config, other), undefined);
 });
 
-test('an empty Corefile, and one that ends too early, say nothing wrong', () => {
+test('an empty or truncated Corefile is parsed without errors', () => {
   assert.equal(parseCorefile('').forwards.length, 0);
   assert.deepEqual(serversFor(parseCorefile('.:53 {\r\n  forward . 192.0.2.1'), 'a.b'), ['192.0.2.1']);
 });

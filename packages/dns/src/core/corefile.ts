@@ -6,7 +6,7 @@ export interface NamesConfig {
   readonly hosts: ReadonlyMap<string, readonly string[]>;
   /** Domains with their own servers, the most specific first. `.` stands for all other names. */
   readonly forwards: readonly Forward[];
-  /** The longest time for which an answer is remembered; 0 for never. */
+  /** The maximum time for which an answer is cached; 0 disables the cache. */
   readonly cacheSeconds: number;
   /** Settings of the file that this server does not support, one sentence each. */
   readonly notices: readonly string[];
@@ -14,7 +14,7 @@ export interface NamesConfig {
 
 export interface Forward {
   readonly domain: string;
-  /** `10.0.0.1`, `10.0.0.1:5353`; empty for the servers of the machine. */
+  /** For example `10.0.0.1` or `10.0.0.1:5353`; empty for the host's DNS servers. */
   readonly servers: readonly string[];
 }
 
@@ -34,7 +34,7 @@ const IMPLIED = new Set(
 
 interface Line {
   readonly words: readonly string[];
-  /** The lines between the braces behind it. */
+  /** The lines in the braces that follow the words. */
   readonly block: readonly Line[];
 }
 
@@ -49,7 +49,7 @@ export function parseCorefile(text: string): NamesConfig {
     for (const { words, block } of server.block) {
       const [plugin = '', ...args] = words;
       if (plugin === 'hosts') {
-        if (args.length > 0) notices.push(`hosts reads no file: ${args.join(' ')}`);
+        if (args.length > 0) notices.push(`hosts does not support files: ${args.join(' ')}`);
         for (const entry of block) addHost(hosts, entry.words);
       } else if (plugin === 'forward' || plugin === 'proxy') {
         const [from = '.', ...to] = args;
@@ -59,7 +59,7 @@ export function parseCorefile(text: string): NamesConfig {
       } else if (plugin === 'cache') {
         const seconds = Number(args[0] ?? CACHE_SECONDS);
         cacheSeconds = Math.max(cacheSeconds, Number.isFinite(seconds) ? seconds : CACHE_SECONDS);
-      } else if (!IMPLIED.has(plugin)) notices.push(`the plugin ${plugin} is not served`);
+      } else if (!IMPLIED.has(plugin)) notices.push(`the plugin ${plugin} is not supported`);
     }
   }
   return {
@@ -89,7 +89,7 @@ function readBlock(lines: string[]): Line[] {
 }
 
 function addHost(hosts: Map<string, string[]>, [address = '', ...names]: readonly string[]): void {
-  if (parseIp(address) === undefined) return; // `fallthrough`, `ttl` and the like
+  if (parseIp(address) === undefined) return; // Skip options such as `fallthrough` and `ttl`.
   for (const name of names) {
     const key = name.toLowerCase().replace(/\.$/, '');
     hosts.set(key, [...(hosts.get(key) ?? []), address]);
@@ -106,9 +106,9 @@ function domainOf(zone: string): string {
 }
 
 function serverOf(text: string, notices: string[]): string[] {
-  if (text.startsWith('/')) return []; // a resolv.conf: the machine's DNS servers
+  if (text.startsWith('/')) return []; // A path to a resolv.conf means the host's DNS servers.
   if (/^(tls|grpc|https):\/\//.test(text)) {
-    notices.push(`${text} is asked by plain DNS only`);
+    notices.push(`${text} is ignored: only plain DNS is supported`);
     return [];
   }
   return [text.replace(/^dns:\/\//, '')];
@@ -118,7 +118,7 @@ function labelCount(domain: string): number {
   return domain === '.' ? 0 : domain.split('.').length;
 }
 
-/** The servers for a name; undefined for those of the machine. */
+/** The servers for a name; undefined for the host's DNS servers. */
 export function serversFor({ forwards }: NamesConfig, name: string): readonly string[] | undefined {
   const lower = name.toLowerCase().replace(/\.$/, '');
   const found = forwards.find(

@@ -39,7 +39,7 @@ export function respond(view: ClusterView, options: RespondOptions, query: Packe
     case 'unknown':
       return { ...reply(query, NXDOMAIN), authorities: [startOfAuthority(options)] };
     case 'answer': {
-      // Resolvers expect the spelling of the question in the answer.
+      // Resolvers expect the answer to use the letter case of the question.
       const answers = answer.records.map((record) => ({ ...record, name }));
       const authorities = answers.length === 0 ? [startOfAuthority(options)] : [];
       return { ...reply(query, 0, answers), additionals: [...answer.additionals], authorities };
@@ -47,7 +47,7 @@ export function respond(view: ClusterView, options: RespondOptions, query: Packe
   }
 }
 
-/** The Corefile's `hosts`, which go before all other names; undefined if they do not know the name. */
+/** Answers from the Corefile's `hosts`, which takes precedence over all other sources; undefined if it does not have the name. */
 export function answerFromHosts(
   hosts: (name: string) => readonly string[] | undefined,
   query: Packet,

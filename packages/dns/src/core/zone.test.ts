@@ -56,8 +56,8 @@ suite('cluster zone', () => {
     ['DNS-1 case does not matter', 'WEB.Default.svc.CLUSTER.local.', 'A', ['10.96.0.7']],
     ['a type that the name does not have gives no records', 'web.default.svc.cluster.local', 'AAAA', []],
     ['an unknown Service does not exist', 'nope.default.svc.cluster.local', 'A', 'unknown'],
-    ['a namespace that exists has no records', 'default.svc.cluster.local', 'A', []],
-    ['one that does not is unknown', 'other.svc.cluster.local', 'A', 'unknown'],
+    ['an existing namespace has no records', 'default.svc.cluster.local', 'A', []],
+    ['a missing namespace does not exist', 'other.svc.cluster.local', 'A', 'unknown'],
     [
       'DNS-2 a headless Service has its ready endpoints',
       'db.default.svc.cluster.local',
@@ -65,17 +65,22 @@ suite('cluster zone', () => {
       ['10.244.0.2', '10.244.0.3'],
     ],
     [
-      'DNS-2 unless it publishes others too',
+      'DNS-2 publishNotReadyAddresses includes unready endpoints',
       'all.default.svc.cluster.local',
       'A',
       ['10.244.0.2', '10.244.0.3', '10.244.0.4'],
     ],
-    ['an endpoint with a host name is found by it', 'db-0.db.default.svc.cluster.local', 'A', ['10.244.0.2']],
-    ['one without by its address', '10-244-0-3.db.default.svc.cluster.local', 'A', ['10.244.0.3']],
-    ['a pod is found by its address', '10-244-0-9.default.pod.cluster.local', 'A', ['10.244.0.9']],
-    ['an ExternalName is another name', 'out.default.svc.cluster.local', 'A', ['example.org']],
-    ['other domains are elsewhere', 'example.org', 'A', 'elsewhere'],
-    ['a longer domain with the same end is elsewhere', 'xcluster.local', 'A', 'elsewhere'],
+    ['an endpoint resolves by its host name', 'db-0.db.default.svc.cluster.local', 'A', ['10.244.0.2']],
+    [
+      'an endpoint without a host name resolves by its address',
+      '10-244-0-3.db.default.svc.cluster.local',
+      'A',
+      ['10.244.0.3'],
+    ],
+    ['a pod resolves by its address', '10-244-0-9.default.pod.cluster.local', 'A', ['10.244.0.9']],
+    ['an ExternalName is a CNAME', 'out.default.svc.cluster.local', 'A', ['example.org']],
+    ['other domains are outside the zone', 'example.org', 'A', 'elsewhere'],
+    ['a longer domain with the same suffix is outside the zone', 'xcluster.local', 'A', 'elsewhere'],
     ['the version of the specification', 'dns-version.cluster.local', 'TXT', ['1.1.0']],
     [
       'a port of a Service',
@@ -99,7 +104,7 @@ suite('cluster zone', () => {
       [{ priority: 0, weight: 100, port: 80, target: 'web.default.svc.cluster.local' }],
     ],
     [
-      'the name of a headless Service leads to its peers',
+      'the SRV records of a headless Service list its peers',
       'db.default.svc.cluster.local',
       'SRV',
       [
@@ -114,13 +119,18 @@ suite('cluster zone', () => {
       ['10.244.0.2'],
     ],
     [
-      'a Service of two families has an address of each',
+      'a dual-stack Service has an address of each family',
       'dual.default.svc.cluster.local',
       'AAAA',
       ['fd00:96::8'],
     ],
-    ['and the other one by A', 'dual.default.svc.cluster.local', 'A', ['10.96.0.8']],
-    ['headless ones too', 'dual-db.default.svc.cluster.local', 'AAAA', ['fd00::2', 'fd00::3']],
+    ['a dual-stack Service has an A record', 'dual.default.svc.cluster.local', 'A', ['10.96.0.8']],
+    [
+      'a dual-stack headless Service has AAAA records',
+      'dual-db.default.svc.cluster.local',
+      'AAAA',
+      ['fd00::2', 'fd00::3'],
+    ],
     ['an endpoint by its IPv6 address', 'fd00--3.dual-db.default.svc.cluster.local', 'AAAA', ['fd00::3']],
     ['a pod by its IPv6 address', 'fd00--9.default.pod.cluster.local', 'AAAA', ['fd00::9']],
     [
@@ -134,13 +144,13 @@ suite('cluster zone', () => {
         target: `${host}.dual-db.default.svc.cluster.local`,
       })),
     ],
-    ['a port that is not there', '_ftp._tcp.web.default.svc.cluster.local', 'SRV', 'unknown'],
+    ['an unknown port does not exist', '_ftp._tcp.web.default.svc.cluster.local', 'SRV', 'unknown'],
   ];
   for (const [title, name, type, want] of cases) {
     test(`${title}: ${name} ${type}`, () => assert.deepEqual(ask(name, type), want));
   }
 
-  test('addresses come out of reverse names', () => {
+  test('reverse names are parsed into addresses', () => {
     assert.equal(reverseName('7.0.96.10.in-addr.arpa.'), '10.96.0.7');
     const digits = '8.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.6.9.0.0.0.0.0.0.0.0.d.f';
     assert.equal(reverseName(`${digits}.ip6.arpa`), 'fd00:0:96::8');

@@ -3,7 +3,7 @@ import type { DeepReadonly } from '@kubelab/client';
 import { formatIp, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 import type { SrvData } from 'dns-packet';
 
-/** The names of the cluster's objects. They are looked up for each question, so nothing is stored twice. */
+/** Looks up the cluster's objects for each query, so that no zone data has to be stored. */
 export interface ClusterView {
   service(namespace: string, name: string): DeepReadonly<Service> | undefined;
   slices(namespace: string, service: string): readonly DeepReadonly<EndpointSlice>[];
@@ -39,8 +39,10 @@ const UNKNOWN: ZoneAnswer = { kind: 'unknown' };
 const ELSEWHERE: ZoneAnswer = { kind: 'elsewhere' };
 
 /**
- * Answers by the Kubernetes DNS specification (version 1.1.0): Services, their named ports, the endpoints of headless ones, pods by
- * address. DNS-1: names are compared without regard to case. DNS-2: only ready endpoints are answered, unless the Service publishes others.
+ * Answers according to the Kubernetes DNS specification (version 1.1.0): Services, their named ports, the endpoints of headless
+ * Services, and pods by address.
+ * DNS-1: names are compared case-insensitively.
+ * DNS-2: only ready endpoints are returned, unless the Service sets `publishNotReadyAddresses`.
  */
 export function answerFromZone(
   view: ClusterView,
@@ -113,7 +115,7 @@ function answerAddresses(context: ServiceContext): ZoneAnswer {
   return records(addressRecords(clusterAddresses(service), name, type, ttl));
 }
 
-/** Of one family: `A` asks for IPv4, `AAAA` for IPv6. */
+/** The records for the addresses of the queried family: IPv4 for `A`, IPv6 for `AAAA`. */
 export function addressRecords(
   addresses: readonly string[],
   name: string,
@@ -210,7 +212,7 @@ function endpointsOf({ view, service }: ServiceContext): NamedEndpoint[] {
   const { namespace = '', name } = service.metadata;
   const all = service.spec.publishNotReadyAddresses === true;
   return view.slices(namespace, name).flatMap(({ addressType, endpoints, ports }) => {
-    // Slices may hold names, too.
+    // Skip slices of type FQDN.
     const ready =
       addressType === 'IPv4' || addressType === 'IPv6'
         ? (endpoints ?? []).filter((endpoint) => all || isEndpointReady(endpoint))
@@ -234,7 +236,7 @@ export function dashedAddress(address: string): string {
   return address.replaceAll(/[.:]/g, '-');
 }
 
-/** The address in a PTR question, for which the caller's indexes have the name of a ClusterIP or of an endpoint of a headless Service. */
+/** Parses the address out of a reverse lookup name in `in-addr.arpa` or `ip6.arpa`. */
 export function reverseName(question: string): string | undefined {
   const name = question.toLowerCase().replace(/\.$/, '');
   const four = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/.exec(name);

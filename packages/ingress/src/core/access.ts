@@ -10,7 +10,7 @@ const BURST = 5;
 
 export const CLOSED: Access = { isClosed: true, rates: [], unlimited: [] };
 
-/** Undefined if there are no such annotations. */
+/** Parses the access control annotations. Returns undefined if there are none. */
 export function accessOf(
   annotations: Annotations,
   namespace: string,

@@ -21,7 +21,7 @@ export function value(annotations: Annotations, name: string): string | undefine
   return text === '' ? undefined : text;
 }
 
-/** Undefined for a text that means neither yes nor no. */
+/** Returns undefined if the value is not a valid boolean. */
 function flag(annotations: Annotations, name: string): boolean | undefined {
   const text = value(annotations, name) ?? '';
   return /^(1|t|true)$/i.test(text) ? true : /^(0|f|false)$/i.test(text) ? false : undefined;
@@ -59,7 +59,7 @@ export function routeOptions(annotations: Annotations, hasTls: boolean): RouteOp
   };
 }
 
-/** Pages of other origins that may ask; undefined: the backend decides. */
+/** The CORS policy from the annotations. Undefined if CORS is left to the backend. */
 export function corsOf(annotations: Annotations): Cors | undefined {
   if (flag(annotations, 'enable-cors') !== true) return undefined;
   const list = (name: string, usual: string) => splitList(value(annotations, name) ?? usual);
@@ -76,7 +76,7 @@ export function corsOf(annotations: Annotations): Cors | undefined {
   };
 }
 
-/** The ConfigMap with headers for every answer. */
+/** The name of the ConfigMap with headers to add to every response. */
 export function customHeadersFrom(annotations: Annotations): string | undefined {
   return value(annotations, 'custom-headers');
 }

@@ -34,7 +34,7 @@ export interface RouteSources extends ServiceSources {
  * Invariants
  *   ROUTE-1  the result does not depend on the order of the input: if two rules have the same path, the older Ingress is used
  *   ROUTE-2  longer paths come first, and exact ones before prefixes of the same length
- *   ROUTE-3  a setting for access that cannot be followed refuses every request that it might have refused
+ *   ROUTE-3  an unsupported access control setting fails closed: every request that it might have denied is rejected
  */
 export function compileRoutes(sources: RouteSources): RouteTable {
   const ours = sources.ingresses.filter((ingress) => isOurs(ingress, sources.classes)).toSorted(byAge);
@@ -56,7 +56,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
     });
     const reachable = (backend: Backend) => {
       const upstream = upstreamOf(sources, namespace, backend);
-      // This Service answers while the backend has no pod.
+      // The fallback Service, used while the backend has no endpoints.
       const other = value(annotations, 'default-backend');
       return upstream.targets.length > 0 || other === undefined
         ? upstream
@@ -67,7 +67,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
       for (const { path = '/', pathType, backend } of http?.paths ?? []) {
         const match = pathMatch(path, pathType, regexHosts.has(host));
         if (match === undefined) {
-          // Its requests would go to a shorter path, which may be open.
+          // Fail closed: requests for the invalid path would otherwise match a shorter path, which may be unprotected.
           if (shared.access !== undefined) closedHosts.add(host);
           continue;
         }
@@ -101,7 +101,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
   return { hosts, anyHost, fallback };
 }
 
-/** The hosts for which one Ingress decides, whichever Ingress has the path. */
+/** Settings that one Ingress applies to a whole host, including the paths of other Ingresses. */
 function hostSettings(ingresses: readonly DeepReadonly<Ingress>[]) {
   const regexHosts = new Set<string>();
   const closedHosts = new Set<string>();
@@ -117,7 +117,7 @@ function hostSettings(ingresses: readonly DeepReadonly<Ingress>[]) {
   return { regexHosts, closedHosts };
 }
 
-/** The class that an Ingress names although it does not exist. */
+/** The name of the Ingress's class, if no such IngressClass exists. */
 export function missingClassOf(
   ingress: DeepReadonly<Ingress>,
   classes: readonly DeepReadonly<IngressClass>[],
@@ -143,7 +143,7 @@ export function isOurs(
     : own.some(({ metadata }) => metadata.name === name);
 }
 
-/** A canary that asks for a guard of its own is `isGuarded`: it gets no requests of an open Ingress. */
+/** A canary with its own access control is `isGuarded`, and gets no requests from an unprotected Ingress. */
 function canariesOf(ingresses: readonly DeepReadonly<Ingress>[], sources: RouteSources) {
   const found = new Map<string, Canary & { readonly isGuarded: boolean }>();
   for (const ingress of ingresses) {
@@ -178,12 +178,12 @@ function sharedOptions(
   };
 }
 
-/** The answer for a path whose backend is not a Service. */
+/** The error message for a path whose backend is not a Service. */
 export function unservableResource({ kind, name }: NonNullable<Backend['resource']>): string {
-  return `The backend is the ${kind} "${name}", and only Services are served here`;
+  return `The backend is the ${kind} "${name}", but only Service backends are supported`;
 }
 
-/** As ingress-nginx takes the first port of a default backend. */
+/** Uses the Service's first port, as ingress-nginx does for a default backend. */
 function firstPortOf(sources: RouteSources, key: string): Upstream {
   const port = sources.service(key)?.spec.ports?.[0]?.port;
   return { id: `${key}:${port}`, targets: targetsOf(sources, key, port) };

@@ -11,12 +11,12 @@ export function readHtpasswd(text: string): ReadonlyMap<string, string> {
   return new Map(entries.filter(([name]) => name !== ''));
 }
 
-/** The hash of `htpasswd -B`, which takes so long to compute that it is not done here. */
+/** Whether the hash is from `htpasswd -B`. Such hashes are slow, so `BcryptChecks` checks them asynchronously. */
 export function isBcrypt(hash: string): boolean {
   return /^\$2[aby]\$/.test(hash);
 }
 
-/** Whether this is the password. Hashes of kinds that are not known here fit none. */
+/** Whether the password matches the hash. A hash in an unknown format matches no password. */
 export function isPassword(password: string, hash: string): boolean {
   const [, magic, salt] = /^(\$(?:apr1|1)\$)([^$]{1,8})\$/.exec(hash) ?? [];
   if (magic !== undefined && salt !== undefined) return isSame(md5Crypt(password, magic, salt), hash);
@@ -46,7 +46,7 @@ const ORDER = [
   [4, 10, 5],
 ] as const;
 
-/** The hash that `htpasswd` makes when it is not asked for another: MD5, a thousand times. */
+/** The default hash of `htpasswd`: 1,000 rounds of MD5. */
 function md5Crypt(password: string, magic: string, salt: string): string {
   const key = Buffer.from(password);
   const md5 = (parts: readonly (string | Buffer)[]) =>

@@ -20,7 +20,7 @@ export function matchesRules(rules: HttpRules, facts: RequestFacts): boolean {
   );
 }
 
-/** Chooses a backend by weight. `dice` is a number from 0 up to 1. Returns undefined when no backend has a weight. */
+/** Chooses a backend by weight. `dice` is a random number in [0, 1). Returns undefined if all weights are zero. */
 export function pickBackend(backends: readonly WeightedBackend[], dice: number): WeightedBackend | undefined {
   const total = backends.reduce((sum, { weight }) => sum + weight, 0);
   let left = dice * total;
@@ -74,7 +74,7 @@ export function redirectLocation(rule: Redirect, match: PathMatch, place: Place)
   const scheme = rule.scheme ?? (place.isTls ? 'https' : 'http');
   const [, host = place.authority, givenPort] = /^(.*?)(?::(\d+))?$/.exec(place.authority) ?? [];
   const usual = scheme === 'https' ? 443 : 80;
-  // A client may use another port than the listener's, such as the loopback ports of a lab.
+  // The client may be using a different port than the listener's, such as one of a lab's loopback ports.
   const ofScheme = scheme === 'https' ? place.tlsPort : usual;
   const own = rule.scheme === undefined ? Number(givenPort ?? place.port) : ofScheme;
   const port = rule.port ?? own;
@@ -113,7 +113,7 @@ export function corsHeaders(
   };
 }
 
-/** `https://*.example.org` matches every name below it. */
+/** `https://*.example.org` matches every subdomain of example.org. */
 function originMatches(allowed: string, origin: string): boolean {
   if (allowed === '*' || allowed === origin) return true;
   const star = allowed.indexOf('*');

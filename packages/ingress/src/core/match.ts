@@ -26,8 +26,8 @@ export function chooseRoute(table: RouteTable, { host, path: written }: RequestF
 }
 
 /**
- * A path as backends read it, so that no other spelling of a guarded path is routed as an open one: letters, digits and slashes are
- * decoded, doubled slashes joined, and `.` and `..` resolved.
+ * Normalizes a path as backends do, so that no alternative spelling of a protected path is routed to an unprotected one. Decodes
+ * safe characters, collapses repeated slashes, and resolves `.` and `..`.
  */
 function normalPath(path: string): string {
   if (!/%|\/[./]/.test(path)) return path;
@@ -57,7 +57,7 @@ export function matchesPath(match: PathMatch, path: string): boolean {
   }
 }
 
-/** The Service for a request of this route. `dice` is a number from 0 up to 1. */
+/** The Service for a request on this route. `dice` is a random number in [0, 1). */
 export function chooseUpstream(route: Route, request: RequestFacts, dice: number): Upstream {
   const { canary } = route;
   if (canary === undefined || canary.upstream.targets.length === 0) return route.upstream;

@@ -86,16 +86,16 @@ suite('routes', () => {
   const cases: readonly (readonly [string, string, string, string | undefined])[] = [
     ['ROUTE-2 the longest prefix wins', 'shop.example.org', '/api/v1', 'default/api:80'],
     ['ROUTE-2 an exact path comes before a prefix', 'shop.example.org', '/api', 'default/root:80'],
-    ['prefixes are compared by whole elements', 'shop.example.org', '/apis', 'default/front:80'],
-    ['a wildcard is one label', 'any.example.org', '/', 'default/wild:80'],
-    ['and not two', 'a.b.example.org', '/', undefined],
+    ['prefixes match whole path elements', 'shop.example.org', '/apis', 'default/front:80'],
+    ['a wildcard matches one label', 'any.example.org', '/', 'default/wild:80'],
+    ['a wildcard does not match two labels', 'a.b.example.org', '/', undefined],
     ['an unknown host has no route', 'example.com', '/', undefined],
   ];
   for (const [title, host, path, want] of cases) {
     test(`${title}: ${host}${path}`, () => assert.equal(ask([wild, shop], host, path), want));
   }
 
-  test('ROUTE-1 of two Ingresses for one path the older has it, in whatever order they come', () => {
+  test('ROUTE-1 if two Ingresses have the same path, the older one wins regardless of input order', () => {
     const list = ['c', 'a', 'b'].map((name, i) =>
       ingress(name, 'x', [['/', 'Prefix', name]], { created: `2026-01-0${i + 1}T00:00:00Z` }),
     );
@@ -120,7 +120,7 @@ suite('routes', () => {
     assert.deepEqual(route?.upstream.targets, [{ host: 'default/front', port: 8080 }]);
   });
 
-  test('a canary takes requests by header, cookie and weight, in this order', () => {
+  test('a canary is selected by header, then cookie, then weight', () => {
     const canary = ingress('canary', 'shop.example.org', [['/', 'Prefix', 'new']], {
       annotations: {
         [`${PREFIX}canary`]: 'true',
@@ -142,7 +142,7 @@ suite('routes', () => {
     assert.equal(choose({ 'cookie:new': 'always' }, 0.5), 'default/new:80');
   });
 
-  test('a rewrite uses the groups of a regular path', () => {
+  test('a rewrite uses the capture groups of a regex path', () => {
     const annotations = { [`${PREFIX}rewrite-target`]: '/$2' };
     const rewriting = ingress('r', 'x', [['/old(/|$)(.*)', 'ImplementationSpecific', 'a']], { annotations });
     const route = chooseRoute(compile([rewriting]), request('x', '/old/page'));
@@ -157,7 +157,7 @@ const nginx = (annotations: Record<string, string>) => ({
   ),
 });
 
-test('any rewrite makes all paths of its host regular expressions', () => {
+test('a rewrite turns all paths of its host into regular expressions', () => {
   const app = ingress(
     'app',
     'x',
@@ -187,7 +187,7 @@ test('the class nginx is served until an IngressClass has that name', () => {
   );
 });
 
-suite('settings that are not followed', () => {
+suite('unsupported settings', () => {
   const open = ingress('open', 'x', [['/', 'Prefix', 'front']]);
   const judge = (annotations: Record<string, string>) => {
     const admin = ingress('admin', 'x', [['/admin', 'Prefix', 'admin']], nginx(annotations));
@@ -199,7 +199,7 @@ suite('settings that are not followed', () => {
     return isClosed('/') ? 'host' : isClosed('/admin') ? 'path' : 'served';
   };
 
-  test('ROUTE-3 those for access refuse', () => {
+  test('ROUTE-3 unsupported access control settings reject requests', () => {
     const cases = [
       { 'auth-type': 'digest', 'auth-secret': 'users' },
       { 'auth-secret': 'users' },
@@ -221,7 +221,7 @@ suite('settings that are not followed', () => {
     assert.equal(judge({ 'server-snippet': 'deny all;' }), 'host');
   });
 
-  test('all others are named, and the Ingress is served', () => {
+  test('other unsupported settings are reported, and the Ingress is served', () => {
     const names =
       'app-root server-alias from-to-www-redirect ssl-passthrough satisfy mirror-target upstream-hash-by x-forwarded-prefix unheard-of';
     const cases = [
@@ -239,7 +239,7 @@ suite('settings that are not followed', () => {
     assert.deepEqual(noticesOf(ingress('a', 'x', [], fine)), []);
   });
 
-  test('ROUTE-3 a guard is not passed by another spelling, a path that is left out, or a canary', () => {
+  test('ROUTE-3 access control cannot be bypassed through path spelling, an invalid path or a canary', () => {
     const guard = { 'allowlist-source-range': '10.0.0.0/8' };
     const admin = ingress('admin', 'x', [['/admin', 'Prefix', 'admin']], nginx(guard));
     for (const path of [
@@ -271,7 +271,7 @@ suite('settings that are not followed', () => {
   });
 });
 
-test('an ExternalName that names a Service of the cluster leads to its pods, and to no resolver', () => {
+test('an ExternalName that refers to a Service in the cluster resolves to its pods without DNS', () => {
   const specs: Record<string, object> = {
     'other/w2': { ports: [{ name: 'http', port: 80 }] },
     'other/db': { clusterIP: 'None' },

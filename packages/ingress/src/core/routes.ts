@@ -28,7 +28,7 @@ export interface Upstream {
   /** `default/web:80` */
   readonly id: string;
   readonly targets: readonly Target[];
-  /** Its pods take HTTP/2 without TLS. */
+  /** True if the pods speak HTTP/2 without TLS (h2c). */
   readonly speaksHttp2?: boolean;
   /** Connections to the pods use TLS, and the pods' certificates are verified. */
   readonly tls?: BackendTls | undefined;
@@ -36,18 +36,18 @@ export interface Upstream {
 
 /** The requirements of a BackendTLSPolicy for the pods of a Service. */
 export interface BackendTls {
-  /** Which name is asked for, and expected in the certificate unless there are `names`. */
+  /** The name sent with SNI. The certificate must match it, unless `names` is set. */
   readonly hostname: string;
-  /** Names or URIs of which the certificate must have one. */
+  /** The certificate must contain one of these names or URIs. */
   readonly names: readonly string[];
-  /** Certificates that are trusted; undefined: those of the system. */
+  /** The trusted CA certificates; undefined for the system's. */
   readonly authorities: string | undefined;
 }
 
 export interface Target {
   readonly host: string;
   readonly port: number;
-  /** The address from which it is called; undefined: the kernel chooses. */
+  /** The source address for connections; undefined to let the kernel choose. */
   readonly localAddress?: string;
 }
 
@@ -71,44 +71,44 @@ export interface RouteOptions {
   /** The new path. `$1` is the first group of the path's regular expression. */
   readonly rewriteTarget?: string | undefined;
   readonly redirect?: { readonly location: string; readonly code: number } | undefined;
-  /** The name of the cookie that keeps a client with its pod. */
+  /** The name of the session affinity cookie. */
   readonly affinityCookie?: string | undefined;
   /** The Host header for the backend, which replaces the client's. */
   readonly upstreamHost?: string | undefined;
   readonly readTimeoutMs: number;
   readonly bodyBytesMax: number;
   readonly access?: Access | undefined;
-  /** The authorities by which the connection must have checked the client's certificate. */
+  /** The CAs against which the connection must have verified the client's certificate. */
   readonly clientAuthorities?: string | undefined;
   readonly cors?: Cors | undefined;
-  /** Set in every answer. */
+  /** Headers to set on every response. */
   readonly responseHeaders?: Readonly<Record<string, string>> | undefined;
-  /** Why nothing can be served here: it is answered as such. */
+  /** If set, requests get a 501 response with this reason. */
   readonly unservable?: string | undefined;
 }
 
 /** The clients that may use a route, and their limits. */
 export interface Access {
-  /** Everybody is refused, because a setting for access cannot be followed. */
+  /** If true, all requests are rejected, because an access control setting is unsupported. */
   readonly isClosed?: boolean;
-  /** Ranges as `10.0.0.0/8`; undefined: everybody. */
+  /** CIDRs such as `10.0.0.0/8`; undefined to allow all clients. */
   readonly allowed?: readonly string[] | undefined;
   readonly denied?: readonly string[] | undefined;
   readonly basic?: BasicAuthentication | undefined;
   readonly rates: readonly Rate[];
-  /** At the same time from one address. */
+  /** The maximum number of concurrent connections from one address. */
   readonly connectionsMax?: number | undefined;
-  /** Address ranges without limits. */
+  /** CIDRs that are exempt from the limits. */
   readonly unlimited: readonly string[];
 }
 
 export interface BasicAuthentication {
   readonly realm: string;
-  /** Password hashes by user name. Undefined if the Secret is missing, in which case all requests are refused. */
+  /** Password hashes by user name. Undefined if the Secret is missing, in which case all requests are rejected. */
   readonly users: ReadonlyMap<string, string> | undefined;
 }
 
-/** Requests of one address. */
+/** A limit on the request rate of one client address. */
 export interface Rate {
   readonly count: number;
   readonly periodMs: number;
@@ -116,7 +116,7 @@ export interface Rate {
   readonly burst: number;
 }
 
-/** What a route can match and change beyond host and path. Annotations of Ingresses have no words for these. */
+/** What a Gateway API route can match and change beyond host and path. Ingress annotations have no equivalent. */
 export interface HttpRules {
   readonly method?: string | undefined;
   readonly headers: readonly ValueMatch[];
@@ -131,7 +131,7 @@ export interface HttpRules {
     | undefined;
   readonly mirrors: readonly Mirror[];
   readonly cors?: Cors | undefined;
-  /** The timeout of the whole request, including the end of its answer. */
+  /** The timeout of the whole request, until the end of the response. */
   readonly requestTimeoutMs?: number | undefined;
 }
 
@@ -168,7 +168,7 @@ export interface Redirect {
 
 export interface Mirror {
   readonly upstream: Upstream;
-  /** A share from 0 to 1. */
+  /** The fraction of requests to mirror, from 0 to 1. */
   readonly share: number;
 }
 

@@ -13,11 +13,14 @@ export interface ServiceSources {
 /** Where this controller runs. */
 export interface Place {
   readonly clusterDomain: string;
-  /** The node's addresses. Pods are called from them, by which NetworkPolicies tell the controller from the kubelet. */
+  /**
+   * The node's addresses. Connections to pods use them as the source, so that NetworkPolicies can distinguish this controller from
+   * the kubelet.
+   */
   readonly nodeIps: readonly string[];
 }
 
-/** ExternalName Services may name each other in a circle. */
+/** Limits the recursion, because ExternalName Services may refer to each other in a cycle. */
 const ALIASES_MAX = 8;
 
 /**
@@ -34,7 +37,7 @@ export function targetsOf(
   const spec = sources.service(key)?.spec;
   const port = spec?.ports?.find(({ name, port: number }) => name === wanted || number === wanted);
   if (spec?.type !== 'ExternalName') {
-    // The name of a headless Service leads to the pods themselves, with the port as it is.
+    // The name of a headless Service resolves directly to its pods, so the port is not translated.
     if (aliasCount > 0 && spec?.clusterIP === 'None')
       return endpointsOf(sources, key, () => Number(wanted), hostname);
     if (port === undefined) return [];

@@ -1,12 +1,12 @@
-/** Finds the annotations that have no effect here. Those that might keep clients out close the Ingress instead. */
+/** Finds unsupported annotations. If one of them might restrict access, the Ingress fails closed. */
 import { parseIp, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { type Annotations, isCanary, PREFIX, value, wholeNumber } from './annotations.ts';
 
 export interface Unsupported {
-  /** The whole name of the annotation. */
+  /** The full name of the annotation. */
   readonly name: string;
   readonly problem: string;
-  /** What is refused because of it: the paths of its Ingress, or all paths of their hosts. */
+  /** What is blocked because of it: nothing, the paths of its Ingress, or all paths of that Ingress's hosts. */
   readonly closes: 'nothing' | 'paths' | 'hosts';
 }
 
@@ -25,7 +25,7 @@ const SUPPORTED = new Set(
     cors-allow-origin cors-allow-credentials cors-allow-methods cors-allow-headers cors-expose-headers cors-max-age
     custom-headers default-backend`),
 );
-/** The supported annotations for access, with the values that are understood. */
+/** The supported access control annotations, each with a check of its value. */
 const ACCESS = new Map<string, (text: string, all: Annotations) => boolean>([
   ['auth-type', (text) => text.toLowerCase() === 'basic'],
   ['auth-secret', (_, all) => value(all, 'auth-type') !== undefined],
@@ -38,15 +38,15 @@ const ACCESS = new Map<string, (text: string, all: Annotations) => boolean>([
   ),
 ]);
 
-/** The prefixes of ingress controllers. Annotations of other tools, such as cert-manager's, are not judged. */
+/** The annotation prefixes of ingress controllers. Annotations of other tools, such as cert-manager's, are ignored. */
 const CONTROLLERS =
   /^(?:(?:[^/]+\.)?(?:ingress\.kubernetes\.io|nginx\.(?:org|com)|haproxy\.(?:org|com)|konghq\.com)|haproxy-ingress\.github\.io)\//;
-/** Names of settings that can keep clients out, or that check who the backend is. */
+/** Matches the names of settings that can restrict access or verify the backend's identity. */
 const GUARDS = new RegExp(
   words(`auth jwt oidc (allow|white|deny|black|block)-?list source-range cidrs rate-limit modsecurity owasp waf ssl-verify$
     snippet middlewares plugins policies`).join('|'),
 );
-/** In ingress-nginx these hold for a whole host, whichever Ingress has them. */
+/** In ingress-nginx these apply to a whole host, whichever Ingress has them. */
 const OF_HOSTS = /^(auth-tls-|server-snippet)/;
 /** Directives of nginx that only change headers, buffers, times or logs. */
 const HARMLESS_DIRECTIVE =
@@ -61,11 +61,11 @@ export function unsupportedIn(annotations: Annotations): Unsupported[] {
     if (name.startsWith(PREFIX)) {
       const isUnderstood = ACCESS.get(short)?.(text, annotations);
       if (isUnderstood === false)
-        return report(`cannot be followed as ${JSON.stringify(text.slice(0, 100))}`, 'paths');
+        return report(`has the unsupported value ${JSON.stringify(text.slice(0, 100))}`, 'paths');
       if (CANARY.has(short)) return [];
       if (isUnderstood === true || SUPPORTED.has(short))
         return isCanary(annotations)
-          ? report('has no effect on a canary, which has the settings of the main Ingress', 'nothing')
+          ? report('has no effect on a canary, which uses the settings of the main Ingress', 'nothing')
           : [];
     }
     if (!isGuard(short, text, annotations))

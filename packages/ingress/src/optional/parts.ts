@@ -1,7 +1,7 @@
 import { gatewayApi } from './gateway-api/part.ts';
 import type { OptionalPart } from './part.ts';
 
-/** Ingresses are served without any of these. */
+/** The optional parts of the ingress controller. */
 export const PARTS: readonly OptionalPart[] = [
   gatewayApi, // Gateways with their routes for HTTP, gRPC, TLS, TCP and UDP
 ];

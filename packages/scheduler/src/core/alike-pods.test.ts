@@ -19,7 +19,7 @@ const affinityTo = (zone: string) => [
   },
 ];
 const TAINTS = [[], [], [{ key: 'x', effect: 'NoSchedule' }], [{ key: 'x', effect: 'PreferNoSchedule' }]];
-/** Each changes one thing that a rule looks at, so that a rule which overlooks it keeps a wrong result. */
+/** Each entry changes one input of a plugin, so that a plugin whose `dependsOn` omits it returns a stale result. */
 const CHANGES: readonly PodWords[] = [
   ...['0', '100m', '500m', '1500m'].map((cpu) => ({ cpu })),
   ...['0', '1Gi', '3Gi'].map((memory) => ({ memory })),
@@ -29,7 +29,7 @@ const CHANGES: readonly PodWords[] = [
   ...[{}, ...affinityTo('a'), ...affinityTo('b')].map((affinity) => ({ spec: { affinity } })),
 ];
 
-test('a profile that remembers its results gives every node the verdict and the scores of one that does not', () => {
+test('a profile that caches results gives the same verdicts and scores as one that does not', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const random = seededRandom(seed);
     const pick = <T>(from: readonly T[]) => from[random.int(from.length)] as T;

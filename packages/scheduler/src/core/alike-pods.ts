@@ -1,7 +1,7 @@
 /**
- * Spares rules the nodes that have not changed. Pods mostly come in runs of alike ones, and between two of them only one node changes. So
- * for a rule that says what it `dependsOn`, the results for the last pod are kept, and hold for the next one that is alike in this. The
- * scheduler decides the same without this file, but needs more CPU for it (docs/adr/0057-what-a-pod-costs-the-scheduler.md).
+ * Caches plugin results for unchanged nodes. Pods mostly arrive in runs of similar pods, and only one node changes between two of
+ * them. If a plugin declares what it `dependsOn`, its results for the last pod are reused for the next pod with the same inputs.
+ * This only saves CPU and does not change any decision (docs/adr/0057-what-a-pod-costs-the-scheduler.md).
  */
 import type { ClusterView, FilterPlugin, Profile, Rejection, ScorePlugin } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
@@ -41,7 +41,7 @@ function rememberingScore(plugin: ScorePlugin): ScorePlugin {
 type Judge<T> = (node: NodeInfo) => T;
 
 function createMemory<T>(): (needs: unknown, cluster: ClusterView, judge: Judge<T>) => Judge<T> {
-  // Both lists are by the nodes' positions. A result holds for the very state of a node that stands beside it, so nodes may move.
+  // Both lists are indexed by node position. A result is only valid for the node state stored with it, so nodes may be reordered.
   let last = { likeness: '', states: [] as (object | undefined)[], results: [] as (T | undefined)[] };
   return (needs, { nodes }, judge) => {
     if (needs === undefined) return judge;

@@ -23,7 +23,7 @@ test('SCHED-2 a pod is counted once, on the node it was last seen on', () => {
   assert.throws(() => cache.assume(pod('p'), 'a'), /SCHED-2/);
 });
 
-test('SCHED-3 an assumed pod holds its place until told otherwise', () => {
+test('SCHED-3 an assumed pod reserves its resources until it is confirmed or forgotten', () => {
   const { cache, cpu } = setUp();
   cache.assume(pod('p', { cpu: '1' }), 'a');
   assert.ok(cache.isAssumed('default/p'));
@@ -33,7 +33,7 @@ test('SCHED-3 an assumed pod holds its place until told otherwise', () => {
   assert.equal(cpu('a'), 0);
 });
 
-test('SCHED-3 the watch wins over a failed binding that arrived after all', () => {
+test('SCHED-3 a binding that was reported as failed is kept if the watch shows that it succeeded', () => {
   const { cache, cpu } = setUp();
   cache.assume(pod('p', { cpu: '1' }), 'a');
   cache.setPod(bound('p', 'a'));
@@ -43,7 +43,7 @@ test('SCHED-3 the watch wins over a failed binding that arrived after all', () =
   assert.equal(cpu('a'), 0);
 });
 
-test('pods may be known before their node and stay when it comes back', () => {
+test('pods can be added before their node, and are kept when the node is removed and added again', () => {
   const { cache, cpu } = setUp();
   cache.setPod(bound('p', 'late'));
   assert.deepEqual(

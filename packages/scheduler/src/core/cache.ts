@@ -3,7 +3,7 @@
  * (assumed pods). Scheduling a pod is synchronous, so the cache itself serves as upstream's snapshot.
  * Invariants
  *   SCHED-2  a pod is on one node at most, and the node's sums include it exactly once
- *   SCHED-3  an assumed pod holds its place until the watch shows it bound or deleted, or the binding is
+ *   SCHED-3  an assumed pod reserves its resources until the watch shows it bound or deleted, or the binding is
  *            known to have failed
  */
 import { assert } from '@kubelab/component-base';
@@ -68,7 +68,7 @@ export class SchedulerCache {
   }
 
   assume(info: PodInfo, nodeName: string): void {
-    assert(!this.#placed.has(info.key), 'SCHED-2', `${info.key} has a place already`);
+    assert(!this.#placed.has(info.key), 'SCHED-2', `${info.key} is already assigned to a node`);
     this.#place(info, nodeName, true);
   }
   /** To be called when the binding has failed. Has no effect if the watch has shown another state meanwhile: SCHED-3. */

@@ -27,7 +27,7 @@ const AFFINITIES = [
   },
 ];
 
-test('what is remembered about the pods of nodes is what a walk over them finds, whatever happens to them', () => {
+test('cached domain counts equal a full recount after random changes', () => {
   const random = seededRandom(1);
   const pick = <T>(from: readonly T[]) => from[random.int(from.length)] as T;
   const cache = new SchedulerCache();
@@ -68,7 +68,7 @@ test('what is remembered about the pods of nodes is what a walk over them finds,
     const nodes = cache.nodes();
     for (const each of nodes)
       assert.deepEqual(each.podsWithAffinity, [...each.pods()].filter(hasPodAffinity), `step ${step}`);
-    // One thing changes at a time, so that a tally which overlooks it is used for the wrong question.
+    // Change one input at a time, so that a cache key that omits it returns the wrong counts.
     const [key, from] = pick(Object.entries(choices));
     const { namespace, nodeSelector, tolerations, neededKeys, ...rest } = Object.assign(asked, {
       [key]: pick<unknown>(from),

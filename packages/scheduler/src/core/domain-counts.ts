@@ -1,6 +1,6 @@
 /**
- * The number of matching pods in each topology domain. Spreading needs it for every pod, although only one node changes between two pods
- * of a Deployment. So `countByDomain` keeps its sums, and only counts again on nodes that have changed. `walkAllPods` is the plain way.
+ * Counts the matching pods in each topology domain. Spreading needs this for every pod, although only one node changes between two
+ * pods of a Deployment. So `countByDomain` caches its sums and only recounts changed nodes. `walkAllPods` is the uncached version.
  */
 import type { NodeInfo } from './node-info.ts';
 import type { AnyPod } from './pod-info.ts';
@@ -9,11 +9,11 @@ import { countMatching, nodeCounter, type SpreadConstraint } from './topology-sp
 export interface DomainQuestion {
   readonly pod: AnyPod;
   readonly constraint: SpreadConstraint;
-  /** A node without all of these labels does not take part. */
+  /** Nodes that lack any of these labels are skipped. */
   readonly neededKeys: readonly string[];
 }
 
-/** What one node adds to the sums; undefined if it does not take part. */
+/** One node's contribution to the sums; undefined if the node is skipped. */
 type Share = { readonly domain: string; readonly count: number } | undefined;
 
 function sharesFor({ pod, constraint, neededKeys }: DomainQuestion): (node: NodeInfo) => Share {
@@ -44,11 +44,11 @@ interface Tally {
   sums: Map<string, number>;
 }
 
-/** By list of nodes and question. The cache makes another list when a node comes or goes. */
+/** Keyed by node list and query. The scheduler cache creates a new list whenever a node is added or removed. */
 const tallies = new WeakMap<readonly NodeInfo[], Map<string, Tally>>();
 const QUESTIONS_MAX = 32;
 
-/** Gives what `walkAllPods` gives. The result holds until one of the nodes changes. */
+/** A cached version of `walkAllPods`. The result is valid until one of the nodes changes. */
 export function countByDomain(
   nodes: readonly NodeInfo[],
   question: DomainQuestion,
@@ -79,10 +79,10 @@ export function countByDomain(
   return tally.sums;
 }
 
-/** Everything in the question that `sharesFor` reads. */
+/** The cache key: every input that `sharesFor` reads. */
 function textOf({ pod: { metadata, spec }, constraint, neededKeys }: DomainQuestion): string {
   const { topologyKey, selector, honorsAffinity, honorsTaints } = constraint;
-  // Without requirements a selector matches everything or nothing, which `isEmpty` tells apart.
+  // A selector without requirements matches either everything or nothing, and `isEmpty` distinguishes the two.
   const pods = [metadata.namespace, selector.requirements, selector.isEmpty];
   const affinity = honorsAffinity && [spec.nodeSelector, spec.affinity?.nodeAffinity];
   return JSON.stringify([pods, topologyKey, neededKeys, affinity, honorsTaints && [spec.tolerations]]);

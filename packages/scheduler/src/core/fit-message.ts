@@ -13,7 +13,7 @@ export function fitMessage(
   return preemption === undefined ? message : `${message} ${claims}, preemption: ${preemption}`;
 }
 
-/** Each reason with the number of nodes it holds for, sorted as text. */
+/** Each reason with the number of nodes that it applies to, sorted as text. */
 export function countReasons(verdicts: Iterable<Pick<Verdict, 'reasons'>>): string {
   const counts = new Map<string, number>();
   for (const { reasons } of verdicts) {

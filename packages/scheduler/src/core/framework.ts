@@ -1,7 +1,7 @@
 /**
- * The plugin framework, which defines what a rule is. It has upstream's extension points (PreFilter, Filter, Score, PreBind, Bind), but
- * PreFilter and Filter are one function: it is called once for each pod, evaluates everything that concerns the whole cluster, and returns
- * the function that judges a single node.
+ * The plugin framework; a plugin is also called a rule. It has upstream's extension points (PreFilter, Filter, Score, PreBind,
+ * Bind), but PreFilter and Filter are one function: it is called once for each pod, computes any cluster-wide state, and returns a
+ * function that checks a single node.
  */
 import type {
   CSIDriver,
@@ -39,8 +39,8 @@ export type NodeFilter = (node: NodeInfo) => Rejection | undefined;
 export interface Rule {
   readonly name: string;
   /**
-   * Optional, and only for speed: everything besides the node itself and its pods that decides the result for a node, as JSON. Pods that
-   * are alike in it share their results (`alike-pods.ts`). Undefined if the result for this pod depends on more.
+   * An optional optimization: the pod's inputs to this plugin, as JSON data. Pods with equal inputs share their results for
+   * unchanged nodes (`alike-pods.ts`). Returns undefined if the result for this pod also depends on other cluster state.
    */
   readonly dependsOn?: (pod: PodInfo) => unknown;
 }
@@ -53,9 +53,9 @@ export interface FilterPlugin extends Rule {
    * hints).
    */
   readonly isNodeLocal?: boolean;
-  /** The only nodes that can pass at all, if the pod itself names them (upstream's PreFilterResult). They are sorted out first. */
+  /** The only candidate nodes, if the pod names them (upstream's PreFilterResult). This is checked before all other filters. */
   nodeNames?(pod: PodInfo): ReadonlySet<string> | undefined;
-  /** Returns a function that judges single nodes, a rejection for all nodes, or undefined if the rule does not concern this pod. */
+  /** Returns a function that checks one node, a rejection for all nodes, or undefined if the rule does not apply to this pod. */
   filter(pod: PodInfo, cluster: ClusterView): NodeFilter | Rejection | undefined;
 }
 
@@ -93,7 +93,7 @@ export interface ClusterView {
   readonly objects: ClusterObjects;
 }
 
-/** Objects beside nodes and pods, from the informers' caches. */
+/** Objects other than nodes and pods, from the informer caches. */
 export interface ClusterObjects {
   node(name: string): DeepReadonly<Node> | undefined;
   namespaceLabels(name: string): Readonly<Record<string, string>> | undefined;
@@ -112,20 +112,20 @@ export interface ClusterObjects {
   readonly devices?: DevicePlans;
 }
 
-/** Answers which devices a pod would get (dynamic resource allocation). */
+/** Computes which devices a pod would get (dynamic resource allocation). */
 export interface DevicePlans {
   /** Undefined if the pod needs no devices, or the reason why it has to wait. */
   planFor(pod: AnyPod): DevicePlan | string | undefined;
   /** Whether drivers provide the extended resource, on nodes without a device plugin for it. */
   provides(resource: string): boolean;
-  /** After no node was found: gives back devices that keep the pod from other nodes. Returns upstream's text for the event. */
+  /** Called if no node fits. Deallocates devices that tie the pod to unsuitable nodes, and returns upstream's text for the event. */
   deallocateFor(pod: AnyPod): string;
 }
 
 export interface DevicePlan {
   /** The reason why the node does not have the devices. */
   refusal(node: AnyNode): Rejection | undefined;
-  /** Higher if the node has the devices that the pod would rather have. */
+  /** Higher if the node has the devices that the pod prefers. */
   preference(node: AnyNode): number;
 }
 
@@ -157,6 +157,6 @@ export interface Profile {
   readonly scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[];
   readonly canPreempt: boolean;
   readonly preemption?: PreemptionSearch | undefined;
-  /** Percentage of nodes after which the search for fitting ones stops; 0 or absent: depends on the cluster's size. */
+  /** Percentage of nodes after which the search for feasible nodes stops. With 0 or absent it depends on the cluster's size. */
   readonly percentageOfNodesToScore?: number | undefined;
 }

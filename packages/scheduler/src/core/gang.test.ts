@@ -33,7 +33,7 @@ const train = {
   spec: { schedulingPolicy: { gang: { minCount: 3 } } },
 };
 
-test('a gang waits until enough of its pods are there, and then has places for all of them', async (t) => {
+test('a gang waits until enough of its pods exist, and then all of them are placed', async (t) => {
   const { client, settle, placed, member, stop } = await start();
   t.after(stop);
   client.seed(Node, newNode('a', { cpu: '4' }));

@@ -23,13 +23,13 @@ export type GangState =
   /** Number of further pods that have to be placed together, in one of the domains if there are some. */
   | { readonly is: 'complete'; readonly missing: number; readonly domains?: readonly TopologyDomain[] };
 
-/** The nodes whose label has one value, such as those of a rack. */
+/** The nodes with the same value of a label, such as those in one rack. */
 export interface TopologyDomain {
   readonly key: string;
   readonly value: string;
 }
 
-/** Whether the group has enough pods: `waitingCount` without a node, and the others on `nodes`. */
+/** Whether the group has enough pods, counting `waitingCount` unscheduled pods and those already on `nodes`. */
 export function gangStateOf(
   key: string,
   groups: Pick<Lister<PodGroup>, 'get'>,
@@ -48,7 +48,7 @@ export function gangStateOf(
   if (count < minCount)
     return {
       is: 'waiting',
-      why: `waiting for pods of the group "${key}": ${count} of ${minCount} are there`,
+      why: `waiting for pods of the group "${key}": ${count} of ${minCount} exist`,
     };
   const missing = Math.max(0, minCount - places.length);
   if (topologyKey === undefined) return { is: 'complete', missing };

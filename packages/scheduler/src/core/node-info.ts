@@ -4,7 +4,7 @@ import { hasPodAffinity, type PodInfo } from './pod-info.ts';
 
 export type AnyNode = DeepReadonly<Node>;
 
-/** Rules ask every node for these, which is quicker if the empty ones are the same. */
+/** Shared empty values. Plugins read these for every node, which is faster if they are the same object. */
 const NO_IMAGES: ReadonlyMap<string, number> = new Map();
 const NO_PODS: readonly PodInfo[] = [];
 
@@ -60,11 +60,11 @@ export class NodeInfo {
   pods(): MapIterator<PodInfo> {
     return this.#pods.values();
   }
-  /** The pods with terms about other pods. Most pods have none, so rules that only ask for these need not look at all pods of a cluster. */
+  /** The pods with affinity or anti-affinity terms. Most pods have none, so this saves plugins from scanning all pods. */
   get podsWithAffinity(): readonly PodInfo[] {
     return this.#withAffinity;
   }
-  /** Another object after each change of the node or its pods, so that what is remembered about them cannot be outdated. */
+  /** A token that is replaced on every change to the node or its pods. Caches compare it to detect stale results. */
   get state(): object {
     return this.#state;
   }
@@ -81,7 +81,7 @@ export class NodeInfo {
   }
 
   addPod(info: PodInfo): void {
-    assert(!this.#pods.has(info.key), 'SCHED-2', `${info.key} is on ${this.name} already`);
+    assert(!this.#pods.has(info.key), 'SCHED-2', `${info.key} is already on ${this.name}`);
     this.#pods.set(info.key, info);
     if (hasPodAffinity(info)) this.#withAffinity = [...this.#withAffinity, info];
     this.#count(info, 1);

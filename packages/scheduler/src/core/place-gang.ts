@@ -24,7 +24,7 @@ export interface GangPlaces {
   readonly left: readonly { readonly queued: QueuedPod; readonly diagnosis: Diagnosis }[];
 }
 
-/** The places that the pods of a gang would have if all of them were scheduled now, in the first domain with room for most of them. */
+/** Simulates scheduling all pods of a gang now, in the first domain that fits the most of them. */
 export function placeGang(
   pods: readonly QueuedPod[],
   domains: Extract<GangState, { is: 'complete' }>['domains'],
@@ -40,7 +40,7 @@ export function placeGang(
     .reduce((best, next) => (next.placed.length > best.placed.length ? next : best));
 }
 
-/** Each pod is assumed while the next ones are placed. At the end the cache is as it was. */
+/** Each pod is assumed while the next ones are placed. The cache is restored at the end. */
 function placeTogether(pods: readonly QueuedPod[], profile: Profile, cluster: Cluster): GangPlaces {
   const { cache, objects, nominator, random } = cluster;
   const placed: GangPlaces['placed'][number][] = [];

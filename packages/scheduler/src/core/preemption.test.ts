@@ -34,12 +34,12 @@ const n = (name: string, cpu = '2') => node(name, { cpu });
 
 const cases: [string, PodInfo, (readonly [Node, ...PodInfo[]])[], string][] = [
   [
-    'the least important go, the fewest that suffice',
+    'the fewest and least important pods are preempted',
     p('vip', 10),
     [[n('a'), p('low', 1), p('mid', 5)]],
     'a: low',
   ],
-  ['as many as it takes', p('vip', 10, '2'), [[n('a'), p('low', 1), p('mid', 5)]], 'a: mid low'],
+  ['as many victims as are needed', p('vip', 10, '2'), [[n('a'), p('low', 1), p('mid', 5)]], 'a: mid low'],
   [
     'the node whose most important victim is least important',
     p('vip', 10),
@@ -50,7 +50,7 @@ const cases: [string, PodInfo, (readonly [Node, ...PodInfo[]])[], string][] = [
     'b: y',
   ],
   [
-    'then the fewest',
+    'ties go to the node with the fewest victims',
     p('vip', 10, '2'),
     [
       [n('a'), p('x', 5), p('y', 5)],
@@ -59,7 +59,7 @@ const cases: [string, PodInfo, (readonly [Node, ...PodInfo[]])[], string][] = [
     'b: z',
   ],
   [
-    'then those that started last',
+    'ties go to the node whose victims started last',
     p('vip', 10),
     [
       [n('a', '1'), p('x', 5)],
@@ -68,25 +68,25 @@ const cases: [string, PodInfo, (readonly [Node, ...PodInfo[]])[], string][] = [
     'b: y',
   ],
   [
-    'equals are safe',
+    'pods of equal priority are not preempted',
     p('vip', 5),
     [[n('a', '1'), p('x', 5)]],
     '0/1 nodes are available: 1 No preemption victims found for incoming pod.',
   ],
   [
-    'where nothing helps nobody goes',
+    'no pod is preempted if that would not help',
     p('vip', 10, '9'),
     [[n('a'), p('x', 1)]],
     '0/1 nodes are available: 1 Preemption is not helpful for scheduling.',
   ],
   [
-    'a polite pod waits',
+    'a pod with preemptionPolicy Never waits',
     p('vip', 10, '1', { preemptionPolicy: 'Never' }),
     [[n('a', '1'), p('x', 1)]],
     'not eligible due to preemptionPolicy=Never.',
   ],
   [
-    'while its victims are still going it takes no more',
+    'no more victims while earlier ones are still terminating',
     pod('vip', { cpu: '1', spec: { priority: 10 }, status: { nominatedNodeName: 'a' } }),
     [
       [
@@ -105,7 +105,7 @@ for (const [name, incoming, nodes, want] of cases) {
   test(name, () => assert.equal(plan(incoming, nodes), want));
 }
 
-test('a victim may be chosen for what it forbids rather than for what it uses', () => {
+test('a victim may be chosen for its anti-affinity rather than for its resources', () => {
   const requiredDuringSchedulingIgnoredDuringExecution = [
     { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'vip' } } },
   ];
@@ -116,7 +116,7 @@ test('a victim may be chosen for what it forbids rather than for what it uses', 
   assert.equal(plan(vip, [[n('a'), jealous, p('other', 1, '100m')]]), 'a: jealous');
 });
 
-test('disruption budgets are kept where another choice is left', () => {
+test('disruption budgets are respected if there is an alternative', () => {
   const budget = (disruptionsAllowed: number): PodDisruptionBudget => ({
     metadata: { name: 'b', uid: 'b', resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' },
     spec: { selector: { matchLabels: { app: 'web' } } },

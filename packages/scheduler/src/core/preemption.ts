@@ -127,7 +127,7 @@ function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
   return { violating, others };
 }
 
-/** Rules that look at the whole cluster must see the node in its trial state. */
+/** Cluster-wide plugins must see the trial copy of the node. */
 function check(trial: NodeInfo, pod: PodInfo, { profile, cluster, nominations }: PreemptionInput) {
   const nodes = cluster.nodes.map((node) => (node.name === trial.name ? trial : node));
   const filters = prepareFilters(pod, profile, { ...cluster, nodes });
@@ -163,7 +163,7 @@ function compareCandidates(a: Candidate, b: Candidate): number {
   );
 }
 
-/** Compares without subtracting, because the difference of two infinities is not a number. */
+/** Like `a - b`, but returns 0 instead of NaN for two equal infinities. */
 function difference(a: number, b: number): number {
   return a === b ? 0 : a - b;
 }

@@ -25,7 +25,7 @@ function setUp() {
   return { queue, add, pop, reject };
 }
 
-test('pods come by priority, then in order of arrival', () => {
+test('pods are popped by priority, then in order of arrival', () => {
   const { queue, add, pop } = setUp();
   add('a');
   add('b', { spec: { priority: 5 } });
@@ -39,7 +39,7 @@ test('pods come by priority, then in order of arrival', () => {
   assert.equal(queue.size, 0);
 });
 
-test('SCHQ-1 a pod is in one place, however often it is told of', () => {
+test('SCHQ-1 a pod is queued only once, however often it is added', () => {
   const { queue, add, pop } = setUp();
   add('a');
   add('a');
@@ -53,7 +53,7 @@ test('SCHQ-1 a pod is in one place, however often it is told of', () => {
   assert.equal(queue.size, 0);
 });
 
-test('SCHQ-1 a pod whose priority changes while it waits is filed anew', () => {
+test('SCHQ-1 a waiting pod is reordered when its priority changes', () => {
   const { queue, add, pop } = setUp();
   add('a', { spec: { priority: 1 } });
   add('b', { spec: { priority: 2 } });
@@ -63,7 +63,7 @@ test('SCHQ-1 a pod whose priority changes while it waits is filed anew', () => {
   assert.equal(queue.size, 0);
 });
 
-test('SCHQ-2 an event moves exactly the pods rejected by a rule that names it', () => {
+test('SCHQ-2 an event moves exactly the pods rejected by a plugin that registered for it', () => {
   const { queue, add, reject } = setUp();
   for (const [name, plugins] of [
     ['fit', ['Fit']],
@@ -81,7 +81,7 @@ test('SCHQ-2 an event moves exactly the pods rejected by a rule that names it', 
   assert.equal(queue.moveOn('NodeTaint', 5000), 1);
 });
 
-test('a pod woken during its pause is tried as soon as nothing else is to be done', () => {
+test('a pod woken during its backoff is tried as soon as the active queue is empty', () => {
   const { queue, add, pop, reject } = setUp();
   add('a');
   reject(0, 'Fit');
@@ -92,7 +92,7 @@ test('a pod woken during its pause is tried as soon as nothing else is to be don
   assert.equal(pop(10).info.pod.metadata.name, 'a');
 });
 
-test('after an error the pause is kept and doubles to its limit', () => {
+test('after an error the backoff is enforced, and doubles up to its limit', () => {
   const { queue, add, pop } = setUp();
   add('a');
   let nowMs = 0;
@@ -114,7 +114,7 @@ test('SCHQ-3 after five minutes a pod is tried without an event', () => {
   assert.equal(pop(301_000).info.pod.metadata.name, 'a');
 });
 
-test('an update wakes a pod only when it may fit by it; gates hold it', () => {
+test('an update wakes a pod only if it may help the pod fit, and scheduling gates block the pod', () => {
   const { queue, add, pop, reject } = setUp();
   add('a');
   reject(0, 'Fit');
@@ -130,7 +130,7 @@ test('an update wakes a pod only when it may fit by it; gates hold it', () => {
   assert.equal(pop().info.pod.metadata.name, 'g');
 });
 
-test('SCHQ-2 a rule that is known to reject the changed node still does not wake its pods', () => {
+test('SCHQ-2 a node change does not wake pods whose plugin still rejects that node', () => {
   const { queue, add, reject } = setUp();
   add('a');
   reject(0, 'Fit');

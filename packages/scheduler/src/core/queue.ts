@@ -1,13 +1,14 @@
 /**
- * SchedulingQueue — every pod that waits for a node, in one of four places:
- *   active         to be tried now, by priority, then in order of arrival
- *   backoff        failed recently and may fit now; tried after its delay, or as soon as no other pod is active
- *   unschedulable  failed, and nothing has happened since that could help; waits for an event that one of the rules names which rejected it
- *   gated          spec.schedulingGates is not empty, or a claim is yet to be made; waits for an update of the pod itself
- * The queue gets the time as an argument and sets no timers; `nextDueMs` returns when it has to be checked again.
+ * SchedulingQueue — holds every pod that waits for a node, in one of four places:
+ * - active: ready to be tried, by priority and then in order of arrival
+ * - backoff: failed recently but may fit now; tried after its delay, or as soon as no other pod is active
+ * - unschedulable: failed, and waits for an event that one of the rejecting plugins has registered for
+ * - gated: has scheduling gates, or a resource claim that does not exist yet; waits for an update of the pod
+ *
+ * The queue takes the time as an argument and sets no timers; `nextDueMs` returns when it has to be checked again.
  * Invariants
- *   SCHQ-1  a pod is in one place only
- *   SCHQ-2  an event moves exactly those unschedulable pods that were rejected by a rule that names it
+ *   SCHQ-1  a pod is in only one place
+ *   SCHQ-2  an event moves exactly the unschedulable pods that were rejected by a plugin that registered for it
  *   SCHQ-3  a pod never starves: after five minutes it is tried again without an event
  */
 import { assert } from '@kubelab/component-base';
@@ -56,7 +57,7 @@ export class SchedulingQueue {
     return this.#placeOf.get(key);
   }
 
-  /** Adds a pod without a node that the watch shows for the first time. */
+  /** Adds an unscheduled pod that the watch has delivered for the first time. */
   add(pod: AnyPod): void {
     const info = podInfoOf(pod);
     this.delete(info.key);
@@ -71,7 +72,7 @@ export class SchedulingQueue {
     this.#put(isGated(pod) ? 'gated' : 'active', queued);
   }
 
-  /** To be called when the pod has changed. `mayFitNow` is true if it may now fit, which a mere change of its status does not cause. */
+  /** Called when the pod has changed. `mayFitNow` is true if the change may help it fit, which a status change does not. */
   update(pod: AnyPod, mayFitNow: boolean, nowMs: number): void {
     const info = podInfoOf(pod);
     const place = this.#placeOf.get(info.key);
@@ -101,10 +102,7 @@ export class SchedulingQueue {
     return next;
   }
 
-  /**
-   * Removes and returns all waiting pods for which `isMeant` is true, wherever they are, for pods that are scheduled together. Gated pods
-   * stay.
-   */
+  /** Removes and returns all queued pods that match `isMeant`, so that they can be scheduled together. Gated pods stay. */
   take(isMeant: (pod: AnyPod) => boolean): QueuedPod[] {
     const taken: QueuedPod[] = [];
     for (const [key, place] of [...this.#placeOf]) {
@@ -117,7 +115,7 @@ export class SchedulingQueue {
     return taken;
   }
 
-  /** To be called when no node fitted. The pod waits for an event. */
+  /** Called when no node fits. The pod waits for an event. */
   reject(queued: QueuedPod, rejectedBy: ReadonlySet<string>, nowMs: number): void {
     this.#startBackoff(queued, nowMs);
     queued.isError = false;
@@ -126,7 +124,7 @@ export class SchedulingQueue {
     this.#put('unschedulable', queued);
   }
 
-  /** To be called after another error. The pod is tried again after its back-off. */
+  /** Called after an error. The pod is tried again after its backoff. */
   retry(queued: QueuedPod, nowMs: number): void {
     this.#startBackoff(queued, nowMs);
     queued.isError = true;
@@ -165,7 +163,7 @@ export class SchedulingQueue {
     return counts;
   }
 
-  /** The next time at which a back-off or the five minutes of a pod end; undefined if no pod waits for a time. */
+  /** The next time at which a backoff or a five-minute timeout expires; undefined if there is none. */
   nextDueMs(): number | undefined {
     let dueMs = Number.POSITIVE_INFINITY;
     for (const { backoffUntilMs } of this.#backoff.values()) dueMs = Math.min(dueMs, backoffUntilMs);
@@ -243,7 +241,7 @@ function isGated(pod: AnyPod): boolean {
   return missingClaims(pod).length > 0 || (pod.spec.schedulingGates ?? []).length > 0;
 }
 
-/** The names of the pod's resource claims that are yet to be made from a template. */
+/** The names of the pod's resource claims that have not been created from their templates yet. */
 export function missingClaims({ spec, status }: AnyPod): string[] {
   const hasClaim = (wanted: string) =>
     status?.resourceClaimStatuses?.some(({ name }) => name === wanted) === true;

@@ -11,7 +11,7 @@ for (const [nodes, percentage, want] of [
   [1000, 1, 100],
   [1000, 100, 1000],
 ] as const) {
-  test(`of ${nodes} nodes with ${percentage ?? 'no'} percent given ${want} fitting ones are enough`, () => {
+  test(`with ${nodes} nodes and percentage ${percentage ?? 'unset'}, the search stops after ${want} feasible nodes`, () => {
     assert.equal(nodesToFind(nodes, percentage), want);
   });
 }

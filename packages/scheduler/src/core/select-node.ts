@@ -17,7 +17,7 @@ export interface Diagnosis {
   readonly preFilter?: Verdict | undefined;
 }
 
-/** Pods that have preempted others and wait for their place, by node name. */
+/** Pods that have preempted others and are waiting for room, by node name. */
 export type Nominations = ReadonlyMap<string, readonly PodInfo[]>;
 
 export interface SearchInput {

@@ -4,9 +4,10 @@ import { errorMessage } from '@kubelab/component-base';
 import type { PlacementTable } from './explain.ts';
 
 /**
- * Questions reach the scheduler through the API server, as entries of one ConfigMap: `ask-<id>: default/web-1`. The answer becomes
- * `answer-<id>`, and the client removes both. So only users who may write to this ConfigMap can ask, the scheduler needs no open port, and
- * between questions it only has an idle watch. Upstream's bootstrap role of the scheduler already has access to this ConfigMap.
+ * The protocol for asking the scheduler about a pod. A client adds the entry `ask-<id>: default/web-1` to one ConfigMap, the
+ * scheduler replaces it with `answer-<id>`, and the client removes that. Only users who may write to the ConfigMap can ask, the
+ * scheduler needs no open port, and the idle cost is one watch. Upstream's bootstrap role for the scheduler already allows access to
+ * this ConfigMap.
  */
 export const QUESTIONS = { namespace: 'kube-system', name: 'kube-scheduler' } as const;
 const ASK = 'ask-';
@@ -30,7 +31,7 @@ export async function answerQuestions(deps: Deps, signal: AbortSignal): Promise<
         if (event.type === 'ADDED' || event.type === 'MODIFIED') await answerAll(event.object, deps);
       }
     } catch (error) {
-      if (!signal.aborted) log.info('questions cannot be read', { err: errorMessage(error) });
+      if (!signal.aborted) log.info('failed to watch for explain requests', { err: errorMessage(error) });
     }
     await clock.sleep(RETRY_MS, signal).catch(() => undefined);
   }

@@ -7,7 +7,7 @@ export interface Decision {
   readonly info: PodInfo;
   readonly timeMs: number;
   readonly node?: string;
-  /** What kept the pod waiting besides the rules about nodes, as a sentence. */
+  /** A sentence that explains why the pod waits, if the cause is not a node filter. */
   readonly obstacle?: string | undefined;
   readonly refused?: readonly (readonly [node: string, verdict: Verdict])[];
   /** The nodes that were compared. Each rule has its scores in this order. */
@@ -16,7 +16,7 @@ export interface Decision {
 }
 
 export const DECISIONS_MAX = 1000;
-/** A table has this many rows, and a decision keeps no more nodes than its table shows. */
+/** The maximum number of rows in a table, and so of nodes stored with a decision. */
 export const NODES_MAX = 100;
 const SCORED_MAX = 50;
 
@@ -50,7 +50,7 @@ export function placed(
   { refused, nodes, rules }: Comparison,
   timeMs: number,
 ): Decision {
-  // The chosen node is kept, however far down the list it stands.
+  // Always keep the chosen node, even if it is beyond the limit.
   const chosen = nodes.findIndex(({ name }) => name === node);
   const kept = <T>(all: readonly T[]) =>
     chosen < SCORED_MAX

@@ -8,8 +8,8 @@ import type { PlacementTable } from './explain.ts';
 
 const info = (key: string) => ({ key }) as unknown as PodInfo;
 
-suite('decisions of the scheduler', () => {
-  test('DECIDE-1 the last one of each pod is kept, and the oldest pod goes first', () => {
+suite('scheduler decisions', () => {
+  test('DECIDE-1 the last decision for each pod is kept, and the oldest is dropped first', () => {
     const log = new DecisionLog();
     for (let i = 0; i < DECISIONS_MAX; i++) log.record({ info: info(`default/p${i}`), timeMs: i });
     log.record({ info: info('default/p0'), timeMs: 5000, node: 'node-1' });
@@ -19,7 +19,7 @@ suite('decisions of the scheduler', () => {
     assert.equal(log.get('default/p2')?.timeMs, 2);
   });
 
-  test('the chosen node keeps its score, also if more nodes fit than a table shows', () => {
+  test("the chosen node's score is kept even if more nodes fit than the table shows", () => {
     const scores = Array.from({ length: 80 }, (_, index) => index);
     const nodes = scores.map((index) => ({ name: `node-${index}` }) as NodeInfo);
     const comparison = { refused: new Map(), nodes, rules: [{ plugin: 'Any', scores }] };
@@ -30,7 +30,7 @@ suite('decisions of the scheduler', () => {
     }
   });
 
-  test('questions become answers, other entries stay, and nothing is written when nobody asked', () => {
+  test('questions are replaced by answers, other entries are kept, and nothing is written without a question', () => {
     const table = { pod: 'default/web', time: '', nodes: [], advice: [] } satisfies PlacementTable;
     const explain = (key: string) => (key === 'default/web' ? table : undefined);
     assert.equal(answered({ 'answer-a': 'null', note: 'x' }, explain), undefined);

@@ -4,14 +4,14 @@ import type { PodInfo } from '../core/pod-info.ts';
 import { prepareFilters } from '../core/select-node.ts';
 import { type Decision, NODES_MAX } from './decision-log.ts';
 
-/** The table of nodes and rules that is shown to people, by the dashboard and by `kubelab why`. */
+/** The table of nodes and rules that the dashboard and `kubelab why` show. */
 export interface PlacementTable {
   readonly pod: string;
   /** The time of the decision or, for a waiting pod, of the last attempt. */
   readonly time: string;
   /** Undefined while the pod waits. */
   readonly node?: string | undefined;
-  /** True for a pod that the scheduler holds back without an attempt. `time` is then that of its creation. */
+  /** True if the scheduler has not tried to schedule the pod. `time` is then the pod's creation time. */
   readonly isUntried?: boolean;
   readonly nodes: readonly NodeRow[];
   /** For a waiting pod: what would have to change, in one sentence for each node. */

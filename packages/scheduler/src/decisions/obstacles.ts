@@ -1,11 +1,11 @@
-/** Sentences for the waits that no rule about nodes explains. */
+/** Explanations for pods that wait for a reason other than a node filter. */
 import { isTerminating } from '@kubelab/api';
 import { GANG } from '../core/gang.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 import { missingClaims } from '../core/queue.ts';
 import type { Diagnosis } from '../core/select-node.ts';
 
-/** Why a pod without a node is not tried at all; undefined if it is. */
+/** Why the scheduler does not try to schedule this pod; undefined if it does. */
 export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
   if (isTerminating(pod)) return 'It is being deleted, so it will not be scheduled.';
   const gates = (pod.spec.schedulingGates ?? []).map(({ name }) => name);
@@ -18,7 +18,7 @@ export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
     : `It waits until resource claims are created from its templates: ${claims.join(', ')}.`;
 }
 
-/** What a failed attempt has met that the profile's rules, asked again about each node, would not show. */
+/** The cause of a failed attempt that running the profile's filters again would not reveal. */
 export function obstacleOf(
   { preFilter, verdicts }: Diagnosis,
   rules: ReadonlySet<string>,

@@ -30,20 +30,20 @@ describe('NodeUnschedulable', () => {
   const cordoned = node('n', { spec: { unschedulable: true } });
   const key = 'node.kubernetes.io/unschedulable';
   const cases: [string, Toleration[], Record<string, string>][] = [
-    ['keeps pods from a cordoned node', [], { n: 'node(s) were unschedulable' }],
-    ['lets in who tolerates the taint', [{ key, operator: 'Exists', effect: 'NoSchedule' }], {}],
-    ['lets in who tolerates everything', [{ operator: 'Exists' }], {}],
+    ['rejects a cordoned node', [], { n: 'node(s) were unschedulable' }],
+    ['admits a pod that tolerates the taint', [{ key, operator: 'Exists', effect: 'NoSchedule' }], {}],
+    ['admits a pod that tolerates everything', [{ operator: 'Exists' }], {}],
   ];
   for (const [name, tolerations, want] of cases) {
     test(name, () =>
       assert.deepEqual(run(nodeUnschedulable, pod('p', { spec: { tolerations } }), [[cordoned]]), want),
     );
   }
-  test('has nothing against other nodes', () =>
+  test('accepts nodes that are not cordoned', () =>
     assert.deepEqual(run(nodeUnschedulable, pod('p'), [[node('n')]]), {}));
 });
 
-test('NodeName takes only the named node', () => {
+test('NodeName accepts only the named node', () => {
   const why = "node(s) didn't match the requested node name";
   assert.deepEqual(run(nodeName, pod('p', { spec: { nodeName: 'b' } }), [[node('a')], [node('b')]]), {
     a: why,
@@ -58,16 +58,21 @@ describe('TaintToleration', () => {
   const cases: [string, Node, Toleration[], Record<string, string>][] = [
     ['NoSchedule repels', tainted('NoSchedule'), [], why],
     ['NoExecute repels', tainted('NoExecute'), [], why],
-    ['PreferNoSchedule does not', tainted('PreferNoSchedule'), [], {}],
+    ['PreferNoSchedule does not filter', tainted('PreferNoSchedule'), [], {}],
     [
-      'equal key, value and effect tolerate',
+      'a toleration with equal key, value and effect matches',
       tainted('NoSchedule'),
       [{ key: 'k', value: 'v', effect: 'NoSchedule' }],
       {},
     ],
-    ['another value does not', tainted('NoSchedule'), [{ key: 'k', operator: 'Equal', value: 'w' }], why],
     [
-      'another effect does not',
+      'a different value does not match',
+      tainted('NoSchedule'),
+      [{ key: 'k', operator: 'Equal', value: 'w' }],
+      why,
+    ],
+    [
+      'a different effect does not match',
       tainted('NoSchedule'),
       [{ key: 'k', operator: 'Exists', effect: 'NoExecute' }],
       why,
@@ -98,7 +103,7 @@ describe('NodeAffinity', () => {
     matchExpressions: [{ key, operator, values }],
   });
   const cases: [string, PodWords, string][] = [
-    ['without wishes all fit', {}, ''],
+    ['without affinity all nodes fit', {}, ''],
     ['nodeSelector', { spec: { nodeSelector: { zone: 'x' } } }, 'b c'],
     ['In', required(term('zone', 'In', 'x', 'z')), 'b c'],
     ['NotIn is met by nodes without the label', required(term('zone', 'NotIn', 'x')), 'a'],
@@ -108,7 +113,7 @@ describe('NodeAffinity', () => {
     ['Lt', required(term('cores', 'Lt', '9')), 'b c'],
     ['terms are alternatives', required(term('zone', 'In', 'x'), term('zone', 'DoesNotExist')), 'b'],
     [
-      'expressions of one term all count',
+      'all expressions of a term must match',
       required({
         matchExpressions: [
           ...term('zone', 'Exists').matchExpressions,
@@ -124,7 +129,7 @@ describe('NodeAffinity', () => {
     ],
     ['an empty term matches nothing', required({}), 'a b c'],
     [
-      'selector and affinity both count',
+      'both nodeSelector and affinity must match',
       { spec: { nodeSelector: { zone: 'y' }, ...required(term('cores', 'Lt', '9')).spec } },
       'a b c',
     ],
@@ -154,11 +159,21 @@ describe('NodePorts', () => {
     });
   const why = { n: "node(s) didn't have free ports for the requested pod ports" };
   const cases: [string, PodInfo, PodInfo, Record<string, string>][] = [
-    ['the same port clashes', ported('p', 80), ported('q', 80), why],
-    ['another port does not', ported('p', 81), ported('q', 80), {}],
-    ['another protocol does not', ported('p', 80, 'UDP'), ported('q', 80), {}],
-    ['another address does not', ported('p', 80, 'TCP', '10.0.0.1'), ported('q', 80, 'TCP', '10.0.0.2'), {}],
-    ['all addresses include any', ported('p', 80), ported('q', 80, 'TCP', '10.0.0.2'), why],
+    ['the same port conflicts', ported('p', 80), ported('q', 80), why],
+    ['a different port does not conflict', ported('p', 81), ported('q', 80), {}],
+    ['a different protocol does not conflict', ported('p', 80, 'UDP'), ported('q', 80), {}],
+    [
+      'a different address does not conflict',
+      ported('p', 80, 'TCP', '10.0.0.1'),
+      ported('q', 80, 'TCP', '10.0.0.2'),
+      {},
+    ],
+    [
+      'the wildcard address conflicts with any address',
+      ported('p', 80),
+      ported('q', 80, 'TCP', '10.0.0.2'),
+      why,
+    ],
     ['a pod without host ports fits', pod('p'), ported('q', 80), {}],
   ];
   for (const [name, incoming, there, want] of cases) {
@@ -175,21 +190,26 @@ describe('NodeResourcesFit', () => {
     ...(restartPolicy === undefined ? {} : { restartPolicy }),
   });
   const cases: [string, PodInfo, PodInfo[], string][] = [
-    ['what is free to the last milli fits', pod('p', { cpu: '1500m' }), [pod('q', { cpu: '500m' })], ''],
-    ['one milli more does not', pod('p', { cpu: '1501m' }), [pod('q', { cpu: '500m' })], 'Insufficient cpu'],
+    [
+      'a request for exactly the free amount fits',
+      pod('p', { cpu: '1500m' }),
+      [pod('q', { cpu: '500m' })],
+      '',
+    ],
+    [
+      'one millicore more does not fit',
+      pod('p', { cpu: '1501m' }),
+      [pod('q', { cpu: '500m' })],
+      'Insufficient cpu',
+    ],
     ['memory counts', pod('p', { memory: '1025Mi' }), [], 'Insufficient memory'],
     [
-      'several at once are all told',
+      'all insufficient resources are reported',
       pod('p', { cpu: '3', memory: '2Gi' }),
       [],
       'Insufficient cpu,Insufficient memory',
     ],
-    [
-      'the number of pods counts, also of those that ask for nothing',
-      pod('p'),
-      [pod('q'), pod('r')],
-      'Too many pods',
-    ],
+    ['the pod limit also applies to pods without requests', pod('p'), [pod('q'), pod('r')], 'Too many pods'],
     [
       'extended resources count',
       pod('p', { requests: { 'example.com/gpu': '1' } }),
@@ -197,7 +217,7 @@ describe('NodeResourcesFit', () => {
       'Insufficient example.com/gpu',
     ],
     [
-      'unknown resources are not there',
+      'an unknown resource is insufficient',
       pod('p', { requests: { 'example.com/fpga': '1' } }),
       [],
       'Insufficient example.com/fpga',
@@ -209,7 +229,7 @@ describe('NodeResourcesFit', () => {
       'Insufficient ephemeral-storage',
     ],
     [
-      'an init container counts by its own',
+      "an init container's request is checked on its own",
       pod('p', { cpu: '1', spec: { initContainers: [init('3')] } }),
       [],
       'Insufficient cpu',
@@ -221,7 +241,7 @@ describe('NodeResourcesFit', () => {
       assert.deepEqual(run(nodeResourcesFit, incoming, [[small, ...there]]), want === '' ? {} : { n: want }),
     );
   }
-  test('a sidecar runs beside the containers and adds to them', () => {
+  test("a sidecar's requests are added to those of the containers", () => {
     const words = (restartPolicy?: string) => ({
       cpu: '1500m',
       spec: { initContainers: [init('1', restartPolicy)] },
@@ -251,36 +271,36 @@ describe('PodTopologySpread', () => {
   const why = "node(s) didn't match pod topology spread constraints";
   const two: Placed[] = [zoned('a', 'x', web('1'), web('2')), zoned('b', 'x'), zoned('c', 'y', web('3'))];
   const cases: [string, PodInfo, Placed[], Record<string, string>][] = [
-    ['the fuller zone is out, with all its nodes', spread(), two, { a: why, b: why }],
+    ['all nodes of the fuller zone are rejected', spread(), two, { a: why, b: why }],
     ['a larger skew is allowed', spread({ maxSkew: 2 }), two, {}],
-    ["ScheduleAnyway is the score's business", spread({ whenUnsatisfiable: 'ScheduleAnyway' }), two, {}],
+    ['ScheduleAnyway does not filter', spread({ whenUnsatisfiable: 'ScheduleAnyway' }), two, {}],
     [
-      'a node without the label is out',
+      'a node without the label is rejected',
       spread(),
       [zoned('a', 'x'), zoned('b')],
       { b: `${why} (missing required label)` },
     ],
     ['pods of other namespaces do not count', spread({}, { namespace: 'other' }), two, {}],
     [
-      'a pod that its own selector leaves out adds nothing',
+      'a pod that does not match its own selector adds no skew',
       spread({}, { labels: {} }),
       [zoned('a', 'x', web('1')), zoned('c', 'y')],
       {},
     ],
     [
-      'too few domains count as one empty',
+      'with fewer domains than minDomains, the minimum is zero',
       spread({ minDomains: 3 }),
       [zoned('a', 'x', web('1')), zoned('c', 'y', web('2'))],
       { a: why, c: why },
     ],
     [
-      'nodes the pod cannot go to do not count',
+      'nodes that the pod cannot use do not count',
       spread({}, { spec: { nodeSelector: { zone: 'x' } } }),
       [zoned('a', 'x', web('1')), zoned('c', 'y')],
       {},
     ],
     [
-      'unless told so',
+      'with nodeAffinityPolicy Ignore, all nodes count',
       spread({ nodeAffinityPolicy: 'Ignore' }, { spec: { nodeSelector: { zone: 'x' } } }),
       [zoned('a', 'x', web('1')), zoned('c', 'y')],
       { a: why },
@@ -292,7 +312,7 @@ describe('PodTopologySpread', () => {
       {},
     ],
     [
-      'pods on their way out do not count',
+      'terminating pods do not count',
       spread(),
       [
         zoned('a', 'x', pod('1', { labels, metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } })),
@@ -330,13 +350,13 @@ describe('InterPodAffinity', () => {
   const inShop = { namespaceLabels: (name: string) => (name === 'shop' ? { team: 'shop' } : undefined) };
   const cases: [string, PodInfo, Placed[], Record<string, string>][] = [
     [
-      'affinity draws into the zone of the other',
+      'affinity requires the zone of the matching pod',
       affine('podAffinity', [term('db')]),
       nodes(app('db')),
       { c: near, d: near },
     ],
     [
-      'matchLabelKeys keep a rollout away from its own revision only',
+      'matchLabelKeys limit anti-affinity to pods of the same revision',
       affine('podAntiAffinity', [term('web', { matchLabelKeys: ['hash'] })], {
         labels: { app: 'web', hash: '2' },
       }),
@@ -347,25 +367,25 @@ describe('InterPodAffinity', () => {
       { new: far },
     ],
     [
-      'nobody there: nowhere to go',
+      'without a matching pod no node fits',
       affine('podAffinity', [term('db')]),
       nodes(),
       { a: near, b: near, c: near, d: near },
     ],
     [
-      'the first of a group that wants itself may go anywhere with the label',
+      'the first pod with affinity to itself fits any node with the topology label',
       affine('podAffinity', [term('web')], { labels: { app: 'web' } }),
       nodes(),
       { d: near },
     ],
     [
-      'all terms must hold',
+      'all terms must match',
       affine('podAffinity', [term('db'), term('cache')]),
       nodes(app('db')),
       { a: near, b: near, c: near, d: near },
     ],
     [
-      'anti-affinity keeps out of the zone',
+      'anti-affinity rejects the zone of the matching pod',
       affine('podAntiAffinity', [term('db')]),
       nodes(app('db')),
       { a: far, b: far },
@@ -395,12 +415,12 @@ describe('InterPodAffinity', () => {
       { a: far, b: far },
     ],
     [
-      'who is there may object',
+      'the anti-affinity of existing pods is respected',
       pod('web', { labels: { app: 'web' } }),
       nodes(affine('podAntiAffinity', [term('web')])),
       { a: existing, b: existing },
     ],
-    ['a plain pod among plain pods is not looked at', pod('web'), nodes(app('db')), {}],
+    ['the filter is skipped if no pod has affinity', pod('web'), nodes(app('db')), {}],
   ];
   for (const [name, incoming, placed, want] of cases) {
     test(name, () => assert.deepEqual(run(interPodAffinity, incoming, placed, inShop), want));
@@ -434,21 +454,25 @@ describe('VolumeBinding', () => {
   });
   const nodes: Placed[] = [[node('a', { labels: { zone: 'x' } })], [node('b', { labels: { zone: 'y' } })]];
   const cases: [string, PersistentVolumeClaim | undefined, Record<string, string>][] = [
-    ['a claim that is not there', undefined, { '*': 'persistentvolumeclaim "data" not found' }],
+    ['a missing claim is rejected', undefined, { '*': 'persistentvolumeclaim "data" not found' }],
     [
-      'a claim on its way out',
+      'a claim that is being deleted is rejected',
       claim({}, { deletionTimestamp: 'x' }),
       { '*': 'persistentvolumeclaim "data" is being deleted' },
     ],
-    ['an unbound claim', claim({}), { '*': 'pod has unbound immediate PersistentVolumeClaims' }],
-    ['one that waits for its first consumer fits anywhere', claim({ storageClassName: 'late' }), {}],
     [
-      'with hand-made volumes only it goes where one is free',
+      'an unbound immediate claim is rejected',
+      claim({}),
+      { '*': 'pod has unbound immediate PersistentVolumeClaims' },
+    ],
+    ['a claim that waits for its first consumer fits anywhere', claim({ storageClassName: 'late' }), {}],
+    [
+      'without a provisioner, only nodes with a free volume fit',
       claim({ storageClassName: 'by-hand' }),
       { b: "node(s) didn't find available persistent volumes to bind" },
     ],
     [
-      'a driver may have no room there',
+      'a node where the driver has no capacity is rejected',
       claim({ storageClassName: 'small', resources: { requests: { storage: '5Gi' } } }),
       {
         a: 'node(s) did not have enough free storage',
@@ -456,12 +480,12 @@ describe('VolumeBinding', () => {
       },
     ],
     [
-      'a bound one goes where its volume is',
+      'a bound claim fits only where its volume is accessible',
       claim({ volumeName: 'pv' }),
       { b: "node(s) didn't match PersistentVolume's node affinity" },
     ],
     [
-      'a volume that is not there',
+      'a missing volume is rejected',
       claim({ volumeName: 'lost' }),
       { '*': 'persistentvolume "lost" not found' },
     ],
@@ -482,16 +506,16 @@ describe('VolumeBinding', () => {
       assert.deepEqual(run(volumeBinding, incoming, nodes, objects), want);
     });
   }
-  test('pods without claims are not looked at', () =>
+  test('the filter is skipped for pods without claims', () =>
     assert.deepEqual(run(volumeBinding, pod('p'), nodes), {}));
 });
 
-describe('volumes that are used already', () => {
+describe('volumes that are already in use', () => {
   const using = (name: string) =>
     pod(name, { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] } });
   const claim = (spec: object) => ({ metadata: { name: 'data' }, spec }) as PersistentVolumeClaim;
 
-  test('a claim for one pod keeps every other pod waiting', () => {
+  test('a ReadWriteOncePod claim that is in use blocks every other pod', () => {
     const objects = { volumeClaim: () => claim({ accessModes: ['ReadWriteOncePod'] }) };
     const why =
       'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode';
@@ -499,7 +523,7 @@ describe('volumes that are used already', () => {
     assert.deepEqual(run(volumeRestrictions, using('p'), nodes, objects), { a: why, b: why });
   });
 
-  test('a volume is reached from its zone only', () => {
+  test('a volume is accessible only from its zone', () => {
     const labels = { 'topology.kubernetes.io/zone': 'x__y' };
     const objects = {
       volumeClaim: () => claim({ volumeName: 'pv' }),

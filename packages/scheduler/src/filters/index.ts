@@ -12,7 +12,7 @@ import { volumeBinding } from './volume-binding.ts';
 import { volumeRestrictions } from './volume-restrictions.ts';
 import { volumeZone } from './volume-zone.ts';
 
-/** In upstream's order: cheap and final filters come first, because only the first rejection of a node is reported. */
+/** In upstream's order: cheap filters with unresolvable rejections come first, because only a node's first rejection is reported. */
 export const filters: readonly FilterPlugin[] = [
   nodeUnschedulable,
   nodeName,

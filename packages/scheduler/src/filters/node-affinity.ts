@@ -7,7 +7,7 @@ import {
 import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
-/** spec.nodeSelector and required node affinity, and that which the scheduler's configuration adds to every pod. */
+/** Checks spec.nodeSelector and required node affinity, including the affinity that the configuration adds to every pod. */
 export function nodeAffinityWith(added: DeepReadonly<NodeAffinity> = {}): FilterPlugin {
   const { requiredDuringSchedulingIgnoredDuringExecution: required } = added;
   const isAllowed = required === undefined ? undefined : nodeSelectorMatcher(required);
@@ -33,7 +33,7 @@ export function nodeAffinityWith(added: DeepReadonly<NodeAffinity> = {}): Filter
 
 export const nodeAffinity = nodeAffinityWith();
 
-/** The nodes that the pod's affinity names by `metadata.name`, as that of every daemon does. Undefined if a term allows other nodes too. */
+/** The nodes that the pod's affinity selects by `metadata.name`, as DaemonSet pods do. Undefined if a term allows other nodes too. */
 function namedNodes({ spec }: AnyPod): ReadonlySet<string> | undefined {
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (required === undefined || required.nodeSelectorTerms.length === 0) return undefined;

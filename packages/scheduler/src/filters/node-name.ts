@@ -1,6 +1,6 @@
 import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 
-/** Checks spec.nodeName of pods that are scheduled although they have one. */
+/** If the pod has spec.nodeName, only that node fits. */
 export const nodeName: FilterPlugin = {
   name: 'NodeName',
   wakesOn: ['NodeAdd'],

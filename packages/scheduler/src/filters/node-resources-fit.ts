@@ -17,7 +17,7 @@ export function nodeResourcesFitWith(
     name: 'NodeResourcesFit',
     wakesOn: ['NodeAdd', 'NodeAllocatable', 'AssignedPodDelete', 'AssignedPodUpdate'],
     isNodeLocal: true,
-    // Whether an extended resource counts depends on the drivers too.
+    // Extended resources are not cached, because they also depend on the DRA drivers.
     dependsOn: ({ requests }) =>
       Object.keys(requests).some((name) => name.includes('/')) ? undefined : requests,
     filter(pod, { objects }) {

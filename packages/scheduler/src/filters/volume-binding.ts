@@ -102,7 +102,7 @@ function isWithin(
   return matchLabelExpressions.every(({ key, values }) => values.includes(node.metadata.labels?.[key] ?? ''));
 }
 
-/** Only drivers that announce it publish their storage capacity. */
+/** Capacity is only checked for drivers that opt in with `storageCapacity`. */
 function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: ClusterObjects): boolean {
   if (objects.csiDriver(driver)?.spec.storageCapacity !== true) return true;
   return objects

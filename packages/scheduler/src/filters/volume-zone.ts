@@ -2,12 +2,12 @@ import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 import { claimNames } from './volume-binding.ts';
 
 const TOPOLOGY = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
-/** What the labels were called before, which volumes may still have. */
+/** The deprecated label names, which volumes may still have. */
 const FORMER: Readonly<Record<string, string>> = {
   'topology.kubernetes.io/zone': 'failure-domain.beta.kubernetes.io/zone',
   'topology.kubernetes.io/region': 'failure-domain.beta.kubernetes.io/region',
 };
-/** Separates the zones in the label of a volume that is in several. */
+/** Separates the zones in the label of a multi-zone volume. */
 const SEPARATOR = '__';
 
 /** A volume with a zone is only accessible from nodes in that zone. */

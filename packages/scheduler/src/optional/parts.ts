@@ -2,8 +2,8 @@ import { csi } from './csi/part.ts';
 import { devices } from './devices/part.ts';
 import type { OptionalPart } from './part.ts';
 
-/** The scheduler runs without any of these. They are loaded at the start, because they watch for their first objects. */
+/** The optional parts of the scheduler. They are loaded at startup, because they must watch for their objects. */
 export const PARTS: readonly OptionalPart[] = [
-  devices, // gives ResourceClaims their devices
+  devices, // allocates devices to ResourceClaims
   csi, // the limits and the free space that storage drivers report
 ];

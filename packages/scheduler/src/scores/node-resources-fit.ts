@@ -21,7 +21,7 @@ interface Strategy {
 const CPU_AND_MEMORY: readonly ResourceWeight[] = [{ name: 'cpu' }, { name: 'memory' }];
 /** Other resources only count for pods that request them. */
 const OF_EVERY_POD = new Set(['cpu', 'memory', 'ephemeral-storage']);
-/** What a configuration calls 10 is the best score. */
+/** Configurations use scores from 0 to 10. */
 const SCORE_SCALE = SCORE_MAX / 10;
 
 /** The scoring strategy LeastAllocated of NodeResourcesFit: prefers nodes with more free resources. */

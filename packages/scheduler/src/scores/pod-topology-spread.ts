@@ -10,7 +10,7 @@ import {
 } from '../core/topology-spread.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
-/** Upstream's default constraints, for pods without any that belong to a service or a controller. */
+/** Upstream's default constraints, for pods that have none of their own and belong to a Service or a controller. */
 const SYSTEM_DEFAULTS: readonly DefaultConstraint[] = [
   { topologyKey: HOSTNAME, maxSkew: 3, whenUnsatisfiable: 'ScheduleAnyway' },
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
@@ -50,7 +50,7 @@ function scorerOf(pod: AnyPod, constraints: readonly SpreadConstraint[], input: 
   const rules = constraints.map((constraint) => {
     const { topologyKey, maxSkew } = constraint;
     const counts = countByDomain(cluster.nodes, { pod, constraint, neededKeys });
-    // With many domains each has few pods, which this weight makes up for.
+    // This weight compensates for the lower counts per domain when there are many domains.
     const domainCount = topologyKey === HOSTNAME ? candidates.length : countDomains(candidates, topologyKey);
     return { topologyKey, maxSkew, counts, weight: Math.log(domainCount + 2) };
   });

@@ -35,13 +35,13 @@ describe('NodeResourcesFit', () => {
     [node('empty', { cpu: '4', memory: '4Gi' })],
     [node('half', { cpu: '4', memory: '4Gi' }), pod('q', { cpu: '2', memory: '2Gi' })],
   ];
-  test('LeastAllocated prefers the emptier', () => {
+  test('LeastAllocated prefers the emptier node', () => {
     assert.deepEqual(run(leastAllocated, pod('p', { cpu: '1', memory: '1Gi' }), nodes), [75, 25]);
   });
-  test('MostAllocated prefers the fuller', () => {
+  test('MostAllocated prefers the fuller node', () => {
     assert.deepEqual(run(mostAllocated, pod('p', { cpu: '1', memory: '1Gi' }), nodes), [25, 75]);
   });
-  test('pods that ask for nothing still count for something', () => {
+  test('pods without requests count with default requests', () => {
     const crowd = Array.from({ length: 10 }, (_, i) => pod(`q${i}`));
     const [crowded = 0, empty = 0] =
       run(leastAllocated, pod('p'), [[node('a'), ...crowd], [node('b')]]) ?? [];
@@ -49,7 +49,7 @@ describe('NodeResourcesFit', () => {
   });
 });
 
-test('NodeResourcesBalancedAllocation prefers where the pod evens out the use of cpu and memory', () => {
+test('NodeResourcesBalancedAllocation prefers the node where the pod evens out CPU and memory usage', () => {
   const nodes: Placed[] = [
     [node('even', { cpu: '4', memory: '4Gi' })],
     [node('odd', { cpu: '4', memory: '4Gi' }), pod('q', { cpu: '2' })],
@@ -94,7 +94,7 @@ describe('PodTopologySpread', () => {
   const labels = { app: 'web' };
   const web = (name: string) => pod(name, { labels });
   const ownerSelector = () => labelSetMatcher(labels);
-  test('by default pods of one service spread over hosts, without zones too', () => {
+  test('by default the pods of a Service spread across hosts, even without zones', () => {
     const nodes: Placed[] = [[node('a'), web('1'), web('2')], [node('b'), web('3')], [node('c')]];
     const [a = 0, b = 0, c = 0] = run(podTopologySpreadScore, web('p'), nodes, { ownerSelector }) ?? [];
     assert.ok(a < b && b < c, `${a} ${b} ${c}`);
@@ -108,7 +108,7 @@ describe('PodTopologySpread', () => {
     const [a = 0, b = 0, c = 0] = run(podTopologySpreadScore, web('p'), nodes, { ownerSelector }) ?? [];
     assert.ok(a < b && b < c, `${a} ${b} ${c}`);
   });
-  test('a pod nobody owns has no opinion', () => {
+  test('a pod without an owner or Service gets no score', () => {
     assert.equal(run(podTopologySpreadScore, web('p'), [[node('a')]]), undefined);
   });
   test('an explicit soft constraint replaces the default, and nodes without its key come last', () => {
@@ -150,22 +150,22 @@ describe('InterPodAffinity', () => {
     },
   });
   const nodes: Placed[] = [[node('a'), pod('db', { labels: { app: 'db' } })], [node('b')]];
-  test('draws near what the pod prefers', () =>
+  test('prefers nodes near pods that match the preferred affinity', () =>
     assert.deepEqual(run(interPodAffinityScore, pod('p', preferred('podAffinity', 'db')), nodes), [100, 0]));
-  test('and away from what it avoids', () =>
+  test('avoids nodes near pods that match the preferred anti-affinity', () =>
     assert.deepEqual(
       run(interPodAffinityScore, pod('p', preferred('podAntiAffinity', 'db')), nodes),
       [0, 100],
     ));
-  test('and listens to those already there', () => {
+  test('takes the preferences of existing pods into account', () => {
     const lonely: Placed[] = [[node('a'), pod('q', preferred('podAntiAffinity', 'web'))], [node('b')]];
     assert.deepEqual(run(interPodAffinityScore, pod('p', { labels: { app: 'web' } }), lonely), [0, 100]);
   });
-  test('has no opinion where nobody prefers anything', () =>
+  test('gives no score if no pod has preferences', () =>
     assert.equal(run(interPodAffinityScore, pod('p'), nodes), undefined));
 });
 
-test('ImageLocality prefers nodes that have big images already', () => {
+test('ImageLocality prefers nodes that already have large images', () => {
   const MB = 1024 * 1024;
   const nodes: Placed[] = [
     [node('has', { images: { 'app:1': 800 * MB } })],

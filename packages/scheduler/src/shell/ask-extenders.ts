@@ -7,13 +7,13 @@ import type { Extender } from './extender.ts';
 export interface ExtendersAnswer {
   /** The nodes that no extender has excluded. */
   readonly nodes: readonly NodeInfo[];
-  /** The reasons against the others, by node. */
+  /** Why each of the other nodes was rejected. */
   readonly verdicts: ReadonlyMap<string, Verdict>;
   /** The sum of all extenders' scores for each of `nodes`. */
   readonly scores: readonly number[];
 }
 
-/** Each extender gets the nodes that the ones before it have left. */
+/** Each extender gets the nodes that the previous extenders accepted. */
 export async function askExtenders(
   pod: AnyPod,
   feasible: readonly NodeInfo[],

@@ -24,7 +24,7 @@ export function defaultBinder(client: KubeClient): BindPlugin {
         await client.createSubresource(Pod, { name, namespace }, 'binding', binding);
       } catch (error) {
         if (!(error instanceof TransportError) || !error.maybeSent) throw error;
-        // The request may have arrived. Only the server knows, and until it answers the place must stay reserved.
+        // The request may have succeeded, so keep the resources reserved until the server confirms either way.
         if (!(await isBoundTo(client, pod, nodeName))) throw error;
       }
     },
@@ -55,7 +55,7 @@ export function nominate(client: KubeClient, pod: AnyPod, nominatedNodeName: str
 const CLAIM_POLL_MS = 500;
 const CLAIM_TIMEOUT_MS = 10 * 60_000;
 
-/** The write requires the version that was examined. If two pods want the same volume, the second is scheduled again. */
+/** The write has the volume's resourceVersion as a precondition. If two pods want the same volume, the second is rescheduled. */
 async function reserveVolume(
   client: KubeClient,
   volume: DeepReadonly<PersistentVolume>,

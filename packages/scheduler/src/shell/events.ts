@@ -124,7 +124,7 @@ function isAssigned(pod: AnyPod): boolean {
   return (pod.spec.nodeName ?? '') !== '';
 }
 
-/** Whether everything that rules for other pods depend on is unchanged. */
+/** Whether the fields that affect the scheduling of other pods are unchanged. */
 function isSameToOthers(old: AnyPod, pod: AnyPod): boolean {
   return (
     isTerminating(old) === isTerminating(pod) &&
@@ -138,8 +138,8 @@ function resources(container: AnyPod['spec']['containers'][number]) {
 }
 
 /**
- * Whether everything that rules for this pod depend on is unchanged. The scheduler writes most of the status itself, so such a change must
- * not wake the pod.
+ * Whether the fields that affect the scheduling of this pod are unchanged. The scheduler writes most of the status itself, so status
+ * changes must not wake the pod.
  */
 function isSameForScheduling(old: AnyPod, pod: AnyPod): boolean {
   return (

@@ -62,7 +62,7 @@ async function startScheduler(config: ExtenderConfig) {
   return { client, nodeOf, stop };
 }
 
-test('an extender takes nodes away and adds its points', async (t) => {
+test('an extender filters nodes and adds its scores', async (t) => {
   const extender = await startExtender();
   t.after(extender.close);
   const { client, nodeOf, stop } = await startScheduler({
@@ -78,7 +78,7 @@ test('an extender takes nodes away and adds its points', async (t) => {
   assert.deepEqual(extender.asked, ['/x/filter p', '/x/prioritize p']);
 });
 
-test('an extender that manages a resource is asked about pods that want it; one that may be ignored stops nobody', async (t) => {
+test('an extender that manages a resource is only called for pods that request it, and an ignorable one blocks no pods', async (t) => {
   const { client, nodeOf, stop } = await startScheduler({
     urlPrefix: 'http://127.0.0.1:1/nobody',
     filterVerb: 'filter',

@@ -44,7 +44,7 @@ export class Extender {
     return this.#config.bindVerb !== undefined;
   }
 
-  /** Returns the remaining nodes, and the reasons against the others. */
+  /** Returns the remaining nodes, and why the others were rejected. */
   async filter(
     pod: AnyPod,
     nodes: readonly NodeInfo[],
@@ -79,7 +79,7 @@ export class Extender {
       );
     } catch (error) {
       // As in upstream, the pod is scheduled without the missing scores.
-      this.#log.warn('extender gave no priorities', { extender: this.name, err: errorMessage(error) });
+      this.#log.warn('extender returned no priorities', { extender: this.name, err: errorMessage(error) });
       return new Map();
     }
   }
@@ -98,7 +98,10 @@ export class Extender {
       return await this.#send(verb, body);
     } catch (error) {
       if (this.#config.ignorable !== true) throw error;
-      this.#log.warn('extender left out', { extender: this.name, err: errorMessage(error) });
+      this.#log.warn('skipping ignorable extender after an error', {
+        extender: this.name,
+        err: errorMessage(error),
+      });
       return undefined;
     }
   }

@@ -37,6 +37,6 @@ export function reportFailure(
   client
     .patch(Pod, { name, namespace }, { metadata: { uid }, status }, { subresource: 'status' })
     .catch((error: unknown) =>
-      log.info('pod condition not written', { key: `${namespace}/${name}`, err: errorMessage(error) }),
+      log.info('failed to update pod condition', { key: `${namespace}/${name}`, err: errorMessage(error) }),
     );
 }

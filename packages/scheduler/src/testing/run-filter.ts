@@ -5,7 +5,7 @@ import { clusterOf } from './fixtures.ts';
 
 export type Placed = readonly [Node, ...PodInfo[]];
 
-/** Node name → the reasons against it, without entries for fitting nodes. `*` stands for a rejection by all nodes. */
+/** Node name → why it was rejected, without entries for feasible nodes. `*` means that the pod was rejected for all nodes. */
 export function run(
   plugin: FilterPlugin,
   incoming: PodInfo,

@@ -19,7 +19,7 @@ import {
 import { HeaderDecoder, HeaderEncoder, type Headers } from './header-block.ts';
 
 const WINDOW_BYTES = 64 * 1024;
-/** The other end is only told about consumed bytes when there are at least this many. */
+/** A window update is only sent once at least this many bytes have been consumed. */
 const UPDATE_BYTES_MIN = WINDOW_BYTES / 2;
 /**
  * Go's clients ignore flow-control windows. This much of a stream is buffered for its reader; after that, the whole connection has to wait.
@@ -176,7 +176,7 @@ export class SpdyConnection {
 
   #accept(id: number, headers: Headers, isLast: boolean): void {
     const isTheirs = id % 2 === (this.#options.role === 'server' ? 1 : 0);
-    if (!isTheirs || id <= this.#lastPeerId) throw new SpdyError(`a stream with the id ${id}`);
+    if (!isTheirs || id <= this.#lastPeerId) throw new SpdyError(`invalid stream id ${id}`);
     this.#lastPeerId = id;
     if (this.#options.onStream === undefined || this.#streams.size >= STREAMS_MAX) {
       this.#post(rstStreamFrame(id, RST.refusedStream));

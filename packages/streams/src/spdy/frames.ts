@@ -38,7 +38,7 @@ const TYPE = {
 const FLAG_FIN = 1;
 const HEAD_BYTES = 8;
 const ID_MASK = 0x7fffffff;
-/** Headers consist of a few short words here, so a longer block is an attack or an error. */
+/** Real header blocks are very small, so a longer control frame is an attack or an error. */
 const CONTROL_BYTES_MAX = 64 * 1024;
 export const PAYLOAD_BYTES_MAX = 32 * 1024;
 
@@ -77,8 +77,8 @@ export class FrameReader {
       return undefined;
     }
     const version = (first >>> 16) & 0x7fff;
-    if (version !== VERSION) throw new SpdyError(`SPDY version ${version}, not ${VERSION}`);
-    if (length > CONTROL_BYTES_MAX) throw new SpdyError(`a control frame of ${length} bytes`);
+    if (version !== VERSION) throw new SpdyError(`unsupported SPDY version ${version}, expected ${VERSION}`);
+    if (length > CONTROL_BYTES_MAX) throw new SpdyError(`control frame is too large: ${length} bytes`);
     if (this.#pending.length < HEAD_BYTES + length) return 'more';
     const body = this.#take(HEAD_BYTES + length).subarray(HEAD_BYTES);
     return controlFrame(first & 0xffff, (flags & FLAG_FIN) !== 0, body);
@@ -115,14 +115,14 @@ function controlFrame(type: number, isLast: boolean, body: Buffer): Frame | unde
 }
 
 function word(body: Buffer, offset: number, mask = ID_MASK): number {
-  if (body.length < offset + 4) throw new SpdyError('a control frame that is too short');
+  if (body.length < offset + 4) throw new SpdyError('control frame is too short');
   return (body.readUInt32BE(offset) & mask) >>> 0;
 }
 
 function settingsOf(body: Buffer): Map<number, number> {
   const values = new Map<number, number>();
   const count = word(body, 0);
-  if (body.length < 4 + count * 8) throw new SpdyError('a SETTINGS frame that is too short');
+  if (body.length < 4 + count * 8) throw new SpdyError('SETTINGS frame is too short');
   for (let at = 4; at < 4 + count * 8; at += 8) values.set(word(body, at, 0xffffff), word(body, at + 4));
   return values;
 }

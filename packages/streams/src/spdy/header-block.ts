@@ -24,7 +24,7 @@ export class HeaderEncoder {
     const parts: Buffer[] = [uint32(entries.length / 2)];
     for (const text of entries) parts.push(uint32(text.length), text);
     const block = Buffer.concat(parts);
-    if (block.length > 0xffff) throw new SpdyError('headers that are too long');
+    if (block.length > 0xffff) throw new SpdyError('headers are too long');
     const lengths = Buffer.alloc(5);
     lengths.writeUInt16LE(block.length, 1);
     lengths.writeUInt16LE(~block.length & 0xffff, 3);
@@ -50,12 +50,12 @@ export class HeaderDecoder {
     const collect = (chunk: Buffer) => {
       chunks.push(chunk);
       length += chunk.length;
-      if (length > BLOCK_BYTES_MAX) this.#inflate.destroy(new SpdyError('headers that are too long'));
+      if (length > BLOCK_BYTES_MAX) this.#inflate.destroy(new SpdyError('headers are too long'));
     };
     this.#inflate.on('data', collect);
     try {
       await new Promise<void>((resolve, reject) => {
-        this.#inflate.once('close', () => reject(new SpdyError('headers that cannot be decompressed')));
+        this.#inflate.once('close', () => reject(new SpdyError('failed to decompress headers')));
         this.#inflate.write(block, (error) => (error ? reject(new SpdyError(error.message)) : resolve()));
       });
     } finally {
@@ -74,13 +74,13 @@ export function parseHeaders(block: Buffer): Headers {
   const headers: Record<string, string> = Object.create(null) as Record<string, string>;
   let at = 0;
   const number = () => {
-    if (at + 4 > block.length) throw new SpdyError('a header block that is cut off');
+    if (at + 4 > block.length) throw new SpdyError('header block is truncated');
     at += 4;
     return block.readUInt32BE(at - 4);
   };
   const text = () => {
     const length = number();
-    if (at + length > block.length) throw new SpdyError('a header block that is cut off');
+    if (at + length > block.length) throw new SpdyError('header block is truncated');
     at += length;
     return block.toString('utf8', at - length, at);
   };

@@ -35,7 +35,7 @@ async function connections(t: TestContext, onStream: (stream: SpdyStream) => voi
   return new SpdyConnection(client, { role: 'client' });
 }
 
-test('headers compressed with the dictionary are read, block after block of one zlib stream', async () => {
+test('decodes consecutive header blocks of one zlib stream that uses the SPDY dictionary', async () => {
   const deflate = createDeflate({ dictionary: HEADER_DICTIONARY });
   const out: Buffer[] = [];
   deflate.on('data', (chunk: Buffer) => out.push(chunk));
@@ -56,7 +56,7 @@ test('headers compressed with the dictionary are read, block after block of one 
   await assert.rejects(decoder.decode(Buffer.from('no zlib')), SpdyError);
 });
 
-test('our own headers come back as they were', async () => {
+test('headers survive an encode and decode round trip', async () => {
   const encoder = new HeaderEncoder();
   const decoder = new HeaderDecoder();
   for (const headers of [{}, { port: '80', streamtype: 'data' }, { a: 'x'.repeat(30_000) }]) {
@@ -65,7 +65,7 @@ test('our own headers come back as they were', async () => {
   decoder.close();
 });
 
-test('SPDY-1 streams carry megabytes both ways at once, whole and in order, and end', async (t) => {
+test('SPDY-1 streams carry megabytes in both directions at once, complete and in order, and then end', async (t) => {
   const client = await connections(t, (stream) => stream.pipe(stream));
   const sent = [1, 2, 3, 4, 5].map((seed) => {
     const random = seededRandom(seed);
@@ -81,7 +81,7 @@ test('SPDY-1 streams carry megabytes both ways at once, whole and in order, and 
   for (const [index, bytes] of sent.entries()) assert.ok(bytes.equals(back[index] ?? Buffer.alloc(0)));
 });
 
-test('SPDY-2 a stream that nobody reads holds its writer up, and not the other streams', async (t) => {
+test('SPDY-2 an unread stream blocks its writer, but not the other streams', async (t) => {
   const held: SpdyStream[] = [];
   const client = await connections(t, (stream) => {
     if (stream.headers['streamtype'] === 'held') held.push(stream);
@@ -98,7 +98,7 @@ test('SPDY-2 a stream that nobody reads holds its writer up, and not the other s
   assert.equal((await buffer(held[0] ?? new Duplex())).length, bytes.length);
 });
 
-test('what has come whole can still be read after the connection ended', async (t) => {
+test('data that arrived completely can still be read after the connection closes', async (t) => {
   const client = await connections(t, (stream) => stream.end('x'.repeat(30_000)));
   const stream = client.open({});
   stream.end();
@@ -108,7 +108,7 @@ test('what has come whole can still be read after the connection ended', async (
   assert.equal((await text(stream)).length, 30_000);
 });
 
-test('a client that knows no windows, as Go’s, is served; its pings are answered', async (t) => {
+test('a client that ignores flow control, as Go’s does, is served, and its pings are answered', async (t) => {
   const [raw, other] = await pair(t);
   const bytes = 300_000;
   serve(other, (stream) => stream.end(Buffer.alloc(bytes)));
@@ -130,7 +130,7 @@ test('a client that knows no windows, as Go’s, is served; its pings are answer
   );
 });
 
-test('frames are the same however the bytes are cut', () => {
+test('frames are parsed the same way however the bytes are split', () => {
   const whole = Buffer.concat([
     synStreamFrame(1, Buffer.from('block')),
     dataFrame(1, Buffer.from('hello')),
@@ -166,7 +166,7 @@ test('frames are the same however the bytes are cut', () => {
   }
 });
 
-test('bytes that are no SPDY end the connection, and never the process', async (t) => {
+test('invalid SPDY closes the connection and never crashes the process', async (t) => {
   for (let seed = 1; seed <= 60; seed++) {
     const random = seededRandom(seed);
     const [raw, other] = await pair(t);

@@ -1,5 +1,5 @@
 /**
- * Devices (dynamic resource allocation). `resource-claim/` makes ResourceClaims from pods' templates and frees those that nobody uses;
+ * Devices (dynamic resource allocation). `resource-claim/` creates ResourceClaims from pods' templates and frees unused ones;
  * `taint-eviction/` evicts pods from tainted devices.
  * Its other parts are `optional/devices/` in `apiserver`, `scheduler` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
  */

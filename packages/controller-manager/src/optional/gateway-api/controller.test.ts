@@ -13,7 +13,7 @@ const node = (status: string) => ({
   status: { conditions: [{ type: 'Ready', status }] },
 });
 
-test('GWAPI-1 a cluster gets the kinds once it has a node, and never again', async (t) => {
+test('GWAPI-1 the CRDs are installed once, when the cluster has a Ready node', async (t) => {
   const harness = await startHarness((deps) => [gatewayApiInstaller(deps)], {
     prepare: (client) => {
       client.seed(Namespace, SYSTEM);
@@ -50,7 +50,7 @@ test('GWAPI-1 a cluster gets the kinds once it has a node, and never again', asy
   assert.deepEqual(names(), []);
 });
 
-test('GWAPI-1 a cluster with the kinds of an earlier edition gets only those that came since', async (t) => {
+test('GWAPI-1 a cluster with the CRDs of an earlier edition gets only the kinds added since', async (t) => {
   const harness = await startHarness((deps) => [gatewayApiInstaller(deps)], {
     prepare: (client) => {
       const annotations = { 'gateway.kubelab.dev/definitions-installed': 'true' };
@@ -71,7 +71,7 @@ test('GWAPI-1 a cluster with the kinds of an earlier edition gets only those tha
   ]);
 });
 
-test("GWAPI-2 the lab's earlier definitions are replaced before a node is ready, and those of others stay", async (t) => {
+test("GWAPI-2 kubelab's old CRDs are upgraded before any node is Ready, and CRDs installed by others are kept", async (t) => {
   const project = 'https://github.com/kubernetes-sigs/gateway-api';
   const release = 'gateway.networking.k8s.io/bundle-version';
   const stored = (at: number, annotations: Record<string, string>) => {
@@ -99,6 +99,6 @@ test("GWAPI-2 the lab's earlier definitions are replaced before a node is ready,
   assert.equal(found('listenersets.gateway.networking.k8s.io').metadata.annotations?.[release], 'v1.6.0');
 });
 
-test('GWAPI-2 a change of the definitions comes with a new edition', () => {
+test('GWAPI-2 every change to the CRDs increments the edition', () => {
   assert.deepEqual([EDITION, hashOf(definitions)], [3, '7f5b988ddb']);
 });

@@ -22,7 +22,7 @@ import { GROUP } from './schema.ts';
 
 const SYSTEM = 'kube-system';
 const INSTALLED = 'gateway.kubelab.dev/definitions-installed';
-/** Goes up with every change of a definition. A field that an old one lacks would be dropped silently, even a setting for access. */
+/** Increment this whenever a definition changes. An outdated CRD would silently drop new fields, including access controls. */
 export const EDITION = 3;
 /**
  * The field manager is kubectl's, so that a later `kubectl apply --server-side` of upstream's definitions replaces these without a
@@ -76,7 +76,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
       try {
         await client.patch(CustomResourceDefinition, { name }, { apiVersion, kind, ...definition }, options);
       } catch (error) {
-        // A user has changed the definition, and keeps it.
+        // A user has modified the definition, so leave it alone.
         if (found === undefined || !isStatus(error, 'Conflict', 'Invalid')) throw error;
       }
     }

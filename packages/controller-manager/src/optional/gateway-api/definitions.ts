@@ -26,7 +26,7 @@ import {
 } from './schema.ts';
 
 interface Kind {
-  /** Since when labs have it. */
+  /** The edition that introduced this kind. */
   readonly edition?: number;
   readonly kind: string;
   readonly plural: string;
@@ -47,7 +47,7 @@ const count: Schema = { type: 'integer', format: 'int32' };
 const address = (isFound: boolean) =>
   object({ type: text(253, { default: 'IPAddress' }), [isFound ? 'value!' : 'value']: text(253) });
 const statusOf = (condition: string) => `.status.conditions[?(@.type=="${condition}")].status`;
-/** A choice of namespaces, by one of the `ways`. */
+/** A namespace selection whose `from` is one of `ways`. */
 const namespacesFrom = (ways: readonly string[], usual: string) =>
   object({ from: oneOf(ways, usual), selector: labelSelector }, { default: { from: usual } });
 
@@ -174,7 +174,7 @@ const listenerSet: Kind = {
   columns: { Accepted: statusOf('Accepted'), Programmed: statusOf('Programmed') },
 };
 
-/** What one controller says about an object. */
+/** The status that one controller reports for an object. */
 const verdict = { 'controllerName!': controllerName, 'conditions!': conditions };
 const routeStatus = object({ 'parents!': list(object({ 'parentRef!': parentReference, ...verdict }), 32) });
 
@@ -215,12 +215,12 @@ const backendTlsPolicy: Kind = {
   status: object({ 'ancestors!': list(object({ 'ancestorRef!': parentReference, ...verdict }), 16) }),
 };
 
-/** Names the release of the Gateway API whose standard channel has these kinds and versions. Other controllers insist on it. */
+/** The Gateway API release whose standard channel has these kinds and versions. Other controllers require this annotation. */
 const BUNDLE_VERSION = 'gateway.networking.k8s.io/bundle-version';
 const APPROVED = 'api-approved.kubernetes.io';
 const APPROVED_AT = 'https://github.com/kubernetes-sigs/gateway-api';
 
-/** Every edition has named the project as its approval, where upstream's definitions name one of its pull requests. */
+/** kubelab's definitions have the project URL in the approval annotation, while upstream's have the URL of a pull request. */
 export function isOwn({ metadata }: CustomResourceDefinition): boolean {
   return metadata.annotations?.[APPROVED] === APPROVED_AT;
 }

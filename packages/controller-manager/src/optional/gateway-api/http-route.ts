@@ -47,7 +47,7 @@ const pathModifier = object(
   ),
 );
 
-/** The fields that name an object, whose group and kind have these defaults. */
+/** The fields of an object reference, with these defaults for its group and kind. */
 export const referenceTo = (usualGroup: string, usualKind: string) => ({
   group: { ...group, default: usualGroup },
   kind: { ...kind, default: usualKind },
@@ -73,7 +73,7 @@ const FILTER_FIELDS: Readonly<Record<string, string>> = {
   CORS: 'cors',
 };
 
-/** A filter of the types that all routes know, and of those that have their field in `own`. */
+/** The schema of a filter, with the types that all routes support and those whose fields are in `own`. */
 export function filterWith(own: Readonly<Record<string, Schema>>): Schema {
   const fields: typeof own = {
     requestHeaderModifier: headerModifier,

@@ -1,4 +1,4 @@
-/** Specs of the kinds beside Gateway and HTTPRoute. */
+/** The spec schemas of the kinds other than Gateway and HTTPRoute. */
 import {
   backendFields,
   filterWith,
@@ -64,7 +64,7 @@ const streamRule = object({
 });
 const streamRules = nonEmpty(list(streamRule, 1));
 
-/** Of a TCPRoute and a UDPRoute. */
+/** The spec of both TCPRoute and UDPRoute. */
 export const streamRouteSpec: Schema = object({ parentRefs, 'rules!': streamRules });
 
 export const tlsRouteSpec: Schema = object({

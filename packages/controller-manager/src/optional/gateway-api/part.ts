@@ -1,6 +1,6 @@
 /**
- * The Gateway API. `controller.ts` installs its kinds as the custom resources of `definitions.ts`; the other files are their schemas.
- * Its other part, `optional/gateway-api/` in `ingress`, serves them. Each joins by a line in its `../parts.ts`.
+ * The Gateway API. `controller.ts` installs the CustomResourceDefinitions in `definitions.ts`; the other files are their schemas.
+ * The data plane is `optional/gateway-api/` in `ingress`. Each part is registered in its package's `optional/parts.ts`.
  */
 import type { Registration } from '../../registration.ts';
 import { gatewayApiInstaller } from './controller.ts';

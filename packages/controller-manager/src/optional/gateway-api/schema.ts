@@ -93,7 +93,7 @@ const condition = object({
 });
 export const conditions = list(condition, 8, ['type']);
 
-/** Conditions that start with these types, until a controller writes them. */
+/** A list of conditions that defaults to these types as Pending, until a controller writes them. */
 export const pendingConditions = (...types: readonly string[]): Schema => ({
   ...conditions,
   default: types.map((type) => ({

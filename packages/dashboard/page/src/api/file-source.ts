@@ -2,7 +2,7 @@ import { parseApiPath } from '@kubelab/inspect/api-path';
 import { answerFrom, decodeRecording, refusal, Replay } from '@kubelab/inspect/recording';
 import type { Source } from './source.ts';
 
-/** The recording in this file. `packed` is its compressed text in base64. */
+/** A source that reads the recording embedded in this file. `packed` is its gzipped text in base64. */
 export async function fileSource(packed: string): Promise<Source> {
   const binary = atob(packed);
   const bytes = new Uint8Array(binary.length).map((_, index) => binary.charCodeAt(index));
@@ -18,7 +18,7 @@ export async function fileSource(packed: string): Promise<Source> {
         method === 'GET' ? answerFrom(replay, path, accept) : refusal(405, 'A recording cannot be changed.');
       return { code, text: JSON.stringify(body) };
     },
-    // No stream ends, because its reader would open it again. A log has all its lines at once, and a watch has no events.
+    // Streams never end, because their readers would reopen them. A log delivers all its lines at once, and a watch has no events.
     open(_, url, { onData }) {
       const [path = '', search] = url.split('?');
       const { namespace, name, subresource } = parseApiPath(path) ?? {};

@@ -23,7 +23,7 @@ const NO_KEY = 401;
 const TOKEN_ENDED =
   'The API server rejected this token because it has expired or was revoked. Enter another one in the menu at the top right.';
 
-/** Called when the session has expired, so that the page asks for a new key. */
+/** Called when the session has expired, so that the UI asks for a new key. */
 let onNoKey = () => {};
 export function whenVisitEnds(act: () => void): void {
   onNoKey = act;
@@ -38,7 +38,7 @@ export async function askText(path: string, ask: Ask = {}): Promise<string> {
   if (code < 300) return text;
   const status = statusOf(text);
   if (code === NO_KEY) {
-    // A 401 of the dashboard itself has no `reason`. One of the API server has, and concerns the user's token.
+    // A 401 from the dashboard itself has no `reason`. A 401 from the API server has one, and is about the user's token.
     if (status?.reason === undefined) onNoKey();
     else throw new ApiError(NO_KEY, { ...status, message: TOKEN_ENDED }, text);
   }
@@ -52,7 +52,7 @@ export async function askJson<T>(path: string, ask?: Ask): Promise<T> {
 /** Requests a path of the Kubernetes API. */
 export async function kube<T>(path: string, ask?: Ask): Promise<T> {
   const answer = await askJson<T>(`/k8s${path}`, ask);
-  // The items of a list do not name their kind, but the page's objects always do.
+  // List items have no kind, so add it: the UI expects every object to have one.
   const {
     kind = '',
     apiVersion,

@@ -20,7 +20,7 @@ export interface Lab {
 
 export const lab = new Store<Lab | undefined>(undefined);
 
-/** Only a recording knows the members' past. */
+/** The lab at a past moment. Only a recording has the past state of the components. */
 export function labAt(present: Lab | undefined, at: Moment | undefined): Lab | undefined {
   if (at === undefined || present === undefined) return present;
   return source.replay && { ...present, members: source.replay.membersAt(at.timeMs) };
@@ -30,7 +30,7 @@ const CALM_MS = 1000;
 /** Polling interval while a stopwatch runs. */
 const CLOSE_MS = 250;
 
-// The page polls the lab once for all its views.
+// The polling interval, which is shared by all views.
 let intervalMs = CALM_MS;
 let last = '';
 
@@ -38,7 +38,7 @@ export function watchClosely(isClose: boolean): void {
   intervalMs = isClose ? CLOSE_MS : CALM_MS;
 }
 
-/** Polls the members as long as the page is visible. */
+/** Polls the lab's components while the browser tab is visible. */
 export async function followLab(): Promise<never> {
   for (;;) {
     if (!document.hidden || lab.value === undefined) await readLab();

@@ -19,10 +19,10 @@ export interface WatchEvent<T> {
 }
 
 const RETRY_MS = 1000;
-/** Permissions seldom change while a page is open, so a forbidden list is tried again after this time only. */
+/** Permissions rarely change while the dashboard is open, so a forbidden list is retried less often. */
 const REFUSED_RETRY_MS = 15_000;
 const REFUSALS = [401, 403];
-/** A list that is no longer shown is followed for this long, because people often go back to the previous page. */
+/** Keep watching a list this long after it is no longer shown, because users often go back to the previous view. */
 const LINGER_MS = 5000;
 
 /** A collection that is listed once and then watched. */
@@ -38,7 +38,7 @@ export class LiveList {
   #isRunning = false;
   #isScheduled = false;
   isLoaded = false;
-  /** The reason why the list does not follow the cluster at the moment; undefined while it does. */
+  /** Why the list is currently not being updated; undefined if it is. */
   error: ApiError | undefined;
 
   constructor(path: string) {
@@ -119,7 +119,7 @@ export class LiveList {
     if (this.#isRunning) this.#retry = setTimeout(() => void this.#list(), pauseMs);
   }
 
-  /** Events that arrive together cause one rendering only. */
+  /** Batches events that arrive together into one render. */
   #changed(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;

@@ -5,7 +5,7 @@ const CONNECTION_LOST = 'The connection to the dashboard was lost.';
 const RETRY_MS = [250, 500, 1000, 2000];
 const READ_ATTEMPTS_MAX = 3;
 
-/** The page's only WebSocket. It connects when the first stream needs it, and reconnects when the connection was lost. */
+/** The UI's only WebSocket. It connects when the first stream needs it, and reconnects when the connection was lost. */
 class Channel {
   #socket: WebSocket | undefined;
   readonly #streams = new Map<number, StreamHandlers>();
@@ -88,7 +88,7 @@ async function askOnce(path: string, { method = 'GET', body, type, accept, signa
 /** A running lab, reached through the dashboard's server. */
 export const liveSource: Source = {
   isReadOnly: false,
-  // Chromium cancels all requests when an address of the machine changes, as it can when a node starts. Reads are repeated.
+  // Chromium cancels all requests when the machine's addresses change, which can happen when a node starts, so reads are retried.
   async ask(path, ask) {
     for (let attempt = 1; ; attempt++) {
       try {

@@ -3,7 +3,7 @@ import { ApiError, kube } from './http.ts';
 import type { Ask } from './source.ts';
 import { Store } from './store.ts';
 
-/** The point in time that the page shows: now, or one of the store's earlier revisions. */
+/** The point in time that the UI shows: now, or one of etcd's earlier revisions. */
 export interface Moment {
   readonly revision: number;
   readonly timeMs: number;

@@ -1,4 +1,7 @@
-/** Calls `look` now, and again after the pause in milliseconds that it returns. Returns a function that stops this and aborts the signal. */
+/**
+ * Calls `look` now, and again after the delay in milliseconds that it returns. Returns a function that stops polling and aborts the
+ * signal.
+ */
 export function poll(look: (signal: AbortSignal) => Promise<number>): () => void {
   const stop = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;

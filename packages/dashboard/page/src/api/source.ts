@@ -1,12 +1,12 @@
 import type { Replay } from '@kubelab/inspect/recording';
 
-/** Everything that the page reads or changes goes through one source: a live lab, or the file that `kubelab record` has written. */
+/** Everything that the UI reads or changes goes through one source: a live lab, or the file that `kubelab record` has written. */
 export interface Source {
-  /** True for a recording. Views then leave out whatever would change the lab, or needs one that runs. */
+  /** True for a recording. Views then hide everything that would change the lab or needs a running one. */
   readonly isReadOnly: boolean;
   /** The recording itself, for the views that a live lab does not have. */
   readonly replay?: Replay;
-  /** Answers a path of the dashboard's server. Rejects only if there is no answer at all. */
+  /** Requests a path from the dashboard's server. Rejects only if there is no response at all. */
   ask(path: string, ask: Ask): Promise<Answer>;
   /** Opens a watch, a log or a shell. */
   open(op: 'read' | 'exec', path: string, handlers: StreamHandlers, accept?: string): Stream;
@@ -40,7 +40,7 @@ export interface Stream {
   end(): void;
 }
 
-/** The page's entry sets it once, before anything is drawn. It must not be used while modules load. */
+/** Set once by the UI's entry point, before the first render. It must not be used while modules load. */
 export let source: Source;
 
 export function readFrom(chosen: Source): void {

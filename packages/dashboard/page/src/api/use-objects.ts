@@ -12,7 +12,7 @@ export interface Objects<T> {
 
 const NOTHING: Objects<never> = { items: [], isLoaded: false };
 
-/** A collection at the point in time that the page shows: followed live, or listed at exactly that revision. */
+/** A collection at the point in time that the UI shows: followed live, or listed at exactly that revision. */
 export function useObjects<T extends KubeObject>(path: string | undefined): Objects<T> {
   const at = useStore(moment);
   const [objects, setObjects] = useState<Objects<T>>(NOTHING);

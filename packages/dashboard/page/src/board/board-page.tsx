@@ -113,8 +113,7 @@ export function BoardPage() {
             class={`nodes is-${layout.density}${lit === undefined ? '' : ' is-lighting'}`}
             style={{ '--columns': String(layout.columns) }}
           >
-            {/* Nodes are shown once pods and slices are loaded. Otherwise existing pods would be animated as new ones, and a stopwatch
-                would not know which Services lead to them. */}
+            {/* Nodes are shown once pods and slices are loaded. Otherwise existing pods would be animated as new ones, and a stopwatch would not know which Services select them. */}
             {(pods.isLoaded && (slices.isLoaded || slices.error !== undefined) ? sorted : []).map((node) => (
               <NodeBox
                 key={node.metadata.name}

@@ -10,7 +10,7 @@ import { isLessonNode } from '../lesson/lesson-node.ts';
 import { Button } from '../shell/button.tsx';
 import { attempt } from '../shell/notices.tsx';
 
-/** What the empty board shows: the button that starts the demo. */
+/** The empty state of the board, with a button that starts the demo. */
 export function FirstSteps() {
   const [isStarting, setStarting] = useState(false);
   const isLive = useStore(moment) === undefined && !source.isReadOnly;
@@ -19,7 +19,7 @@ export function FirstSteps() {
     setStarting(true);
     attempt(() => applyDemo().finally(() => setStarting(false)));
   };
-  // A lesson starts its own pods. Until the members are known, this may be a lesson's lab.
+  // A lesson starts its own pods, so hide the demo in a lesson lab, and until it is known whether this is one.
   if (!isLive || members === undefined || members.some(isLessonNode)) return null;
   return (
     <section class="card demo">
@@ -35,7 +35,7 @@ export function FirstSteps() {
   );
 }
 
-/** Leads to the demo's page while the lab has pods of the demo. */
+/** Links to the demo application while it has pods in the lab. */
 export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadCount[] }) {
   const own = workloads.filter(({ namespace }) => namespace === DEMO_NAMESPACE);
   const isHollow = useStore(lab)?.driver === 'hollow';
@@ -64,7 +64,7 @@ export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadC
   );
 }
 
-/** The page applies the objects itself, so that the visitor's own permissions decide. */
+/** The browser applies the objects itself, so that the user's own permissions are enforced. */
 async function applyDemo(): Promise<void> {
   for (const object of (await askJson<DemoOffer>('/demo')).objects) {
     await kube(`${demoPath(object)}?fieldManager=${DEMO_MANAGER}&force=true`, {

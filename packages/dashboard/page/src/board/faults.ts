@@ -16,7 +16,7 @@ import { attempt } from '../shell/notices.tsx';
 import type { Leaders } from './leaders.ts';
 import { type LeaseObject, nodeLeasePath } from './types.ts';
 
-/** The stopwatch is kept outside of the component, so that it goes on while another part of the page is shown. */
+/** The stopwatch is stored outside the component, so that it keeps running while another view is shown. */
 const running = new Store<Stopwatch | undefined>(undefined);
 const TICK_MS = 80;
 /** The stopwatch stops waiting for further stages after this time. */
@@ -31,8 +31,8 @@ export interface Faults {
 }
 
 /**
- * Starts a stopwatch when a member is harmed, whether from this page or elsewhere, which the member's state shows. The stopwatch then
- * follows the cluster until all stages are reached.
+ * Starts a stopwatch when a node or component fails, whether the fault was injected here or elsewhere. The stopwatch then tracks the
+ * cluster until all recovery stages are reached.
  */
 export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leaders): Faults {
   const watch = useStore(running);

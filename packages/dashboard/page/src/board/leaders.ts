@@ -1,7 +1,7 @@
 import type { Lab, Member } from '../api/lab.ts';
 import type { LeaseObject } from './types.ts';
 
-/** The leader of each kind of member that elects one. */
+/** The leader of each kind of component that uses leader election. */
 export type Leaders = ReadonlyMap<string, string>;
 
 const LEASES: Readonly<Record<string, string>> = {
@@ -9,7 +9,7 @@ const LEASES: Readonly<Record<string, string>> = {
   'kube-controller-manager': 'controller-manager',
 };
 
-/** The store's members report their leader themselves; for the others it is in their Leases. */
+/** etcd members report their leader themselves; the other components record it in their Leases. */
 export function leadersOf(lab: Lab | undefined, leases: readonly LeaseObject[]): Leaders {
   const leaders = new Map<string, string>();
   const stores = (lab?.members ?? []).filter((member) => member.state === 'running' && !member.isCut);

@@ -3,13 +3,13 @@ import { source } from '../api/source.ts';
 import { isLessonNode } from '../lesson/lesson-node.ts';
 import type { MenuItem } from '../shell/menu.tsx';
 
-/** The actions that are possible in a member's present state. */
+/** The actions that are available in the current state of a node or component. */
 export function memberActions(
   member: Member | undefined,
   onAct: (member: Member, operation: Operation) => void,
 ): MenuItem[] {
   if (member === undefined || source.isReadOnly) return [];
-  // A lesson cannot go on without its node, so that one can only be brought back.
+  // A lesson cannot continue without its node, so that node only gets the recovery actions.
   const mayFail = !isLessonNode(member);
   const mayHalt = mayFail && member.state === 'running';
   const item = (label: string, operation: Operation, isShown: boolean, isDanger = false) => ({

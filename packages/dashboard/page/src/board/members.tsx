@@ -19,7 +19,7 @@ interface Props {
   readonly onAct: (member: Member, operation: Operation) => void;
 }
 
-/** The members of the control plane, each with its role and the actions on it. */
+/** The control plane components, each with its role and actions. */
 export function Members({ lab, leaders, onAct }: Props) {
   return (
     <section class="members card" aria-label="Control plane">
@@ -61,7 +61,7 @@ export function toneOf({ state, isCut }: Member): string {
   return state === 'running' && !isCut ? 'ready' : state === 'down' ? 'failing' : 'starting';
 }
 
-/** The button beside a member's menu, for its most common action. */
+/** The button next to a node's or component's menu, for its most common action. */
 export function KillOrStart({ member, onAct }: { member: Member } & Pick<Props, 'onAct'>) {
   if (member.state === 'down') return <Button onClick={() => onAct(member, 'start')}>Start</Button>;
   if (member.state !== 'running' || isLessonNode(member)) return null;

@@ -4,7 +4,7 @@ import { ApiError, kube, mergePatch } from '../api/http.ts';
 import { notify } from '../shell/notices.tsx';
 import type { NodeObject, PodObject } from './types.ts';
 
-/** Pause before an eviction that a disruption budget refused is tried again. */
+/** The delay before retrying an eviction that a disruption budget rejected. */
 const RETRY_MS = 1000;
 const DRAIN_MS = 5 * 60_000;
 

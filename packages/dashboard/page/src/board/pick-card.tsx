@@ -55,7 +55,7 @@ interface NodeProps {
   readonly onClose: () => void;
 }
 
-/** Details of one node, with the names of its pods however many nodes the board has. */
+/** Details of one node. Its pods are always listed by name, however dense the board is. */
 export function NodeCard({ node, member, pods, lit, onPick, onAct, onClose }: NodeProps) {
   const { name } = node.metadata;
   const actions = memberActions(member, onAct).filter(({ isHidden }) => !isHidden);

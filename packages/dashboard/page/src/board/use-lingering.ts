@@ -9,7 +9,7 @@ export interface Lingering<T> {
 
 const LINGER_MS = 260;
 
-/** The items, and for a moment those that were just removed, so that their removal can be animated. */
+/** The items, plus those removed a moment ago, so that their removal can be animated. */
 export function useLingering<T>(items: readonly T[], keyOf: (item: T) => string): readonly Lingering<T>[] {
   const last = useRef<readonly T[]>(items);
   const first = useRef(new Set(items.map(keyOf)));

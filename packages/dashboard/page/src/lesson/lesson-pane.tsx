@@ -12,7 +12,7 @@ import { type Learn, useLearn, useLessonView } from './tutor.ts';
 
 const RESET_WARNING = 'This resets the cluster and your files in the lab.';
 
-/** The lesson and its terminal, which stay beside whichever part of the page is shown. */
+/** The lesson and its terminal, which stay visible next to every view. */
 export function LessonPane() {
   const { view, lost } = useLessonView();
   const learn = useLearn();
@@ -23,7 +23,7 @@ export function LessonPane() {
   const isResetting = current?.pageIndex === 0 && current.state === 'preparing';
   // The stopwatch of a fault from the previous lesson no longer applies.
   useEffect(() => (isResetting ? dismissStopwatch() : undefined), [isResetting]);
-  // A terminal opens once the intro's scripts have run, so that it has the variables that they set.
+  // The terminal opens after the intro's scripts have run, so that it gets the variables they set.
   const hasBegun = current !== undefined && (current.pageIndex > 0 || current.state === 'ready');
   const type: Typist = ownKubeconfig === undefined ? (text) => typist.current?.(text) : undefined;
   const isCourse = current === undefined || listsCourse;
@@ -223,7 +223,7 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
       )}
       <div class="lesson-buttons">
         {button('Again', ['again'], 'is-quiet')}
-        {/* A used button keeps its place, or a second click on "Hint" would show the solution. */}
+        {/* A used button stays in place, because otherwise a second click on "Hint" would hit "Solution". */}
         {hint !== undefined && button('Hint', ['hint'], 'is-quiet', hint.length > 0)}
         {solution !== undefined && button('Solution', ['solution'], 'is-quiet', solution.length > 0)}
         {check?.isDone === false
@@ -236,7 +236,7 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
   );
 }
 
-/** The page does not offer to break the lesson's node, but a command on the user's machine can. */
+/** Shown when the lesson's node is down. The UI cannot cause this, but a command on the user's machine can. */
 function NodeAway({ node: { name, state } }: { node: Member }) {
   const operation = state === 'down' ? 'start' : state === 'paused' ? 'resume' : 'reconnect';
   return (
@@ -248,7 +248,7 @@ function NodeAway({ node: { name, state } }: { node: Member }) {
 }
 
 function Output({ learn: { output, isBusy, hasFailed } }: { learn: Learn }) {
-  // The first line of a lesson's beginning says nothing that the page does not show.
+  // Drop the "Preparing …" line, because the UI already shows that.
   const text = output.replace(/^Preparing .*/, '').trim();
   if (text === '') return null;
   return (

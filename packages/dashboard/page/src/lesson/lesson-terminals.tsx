@@ -7,7 +7,7 @@ import type { Typist } from './lesson-text.tsx';
 
 const TERMINALS_MAX = 6;
 
-/** The terminals within the lab. `typist` is set to type into the one that is shown. */
+/** The terminals inside the lab. `typist` is set to a function that types into the visible one. */
 export function LessonTerminals({ typist }: { typist: RefObject<Typist> }) {
   const [count, setCount] = useState(1);
   const [shown, setShown] = useState(0);
@@ -64,7 +64,7 @@ function LessonTerminal({
     const closing = new AbortController();
     void opened.then(({ terminal }) => {
       terminal.attachCustomKeyEventHandler((event) => !isPasteKey(event));
-      // An editor uses the alternate screen. Its shell ends with the page, and what was not saved would be lost.
+      // The alternate screen means that an editor is open. Leaving would kill its shell and lose unsaved changes.
       const ask = (event: Event) =>
         void (terminal.buffer.active.type === 'alternate' && event.preventDefault());
       addEventListener('beforeunload', ask, { signal: closing.signal });
@@ -82,7 +82,7 @@ function LessonTerminal({
         terminal.focus();
       });
     typist.current = type;
-    // The button that has shown this terminal, or changed its size, has taken the keyboard.
+    // Take the focus back from the button that showed or resized this terminal.
     type('');
   }, [isShown, isLarge]);
   return (
@@ -98,7 +98,7 @@ function LessonTerminal({
   );
 }
 
-/** Ctrl+V is left to the browser, so that it pastes what a click has copied. A Mac has Cmd+V for that. */
+/** Leave Ctrl+V to the browser, so that it pastes the clipboard. On a Mac, Cmd+V does that already. */
 function isPasteKey({ ctrlKey, altKey, key }: KeyboardEvent): boolean {
   return ctrlKey && !altKey && key === 'v' && !navigator.userAgent.includes('Mac');
 }

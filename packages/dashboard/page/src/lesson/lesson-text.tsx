@@ -3,15 +3,15 @@ import { type ComponentChild, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button } from '../shell/button.tsx';
 
-/** Types into the lesson's terminal. Undefined where the lab has none. */
+/** Types into the lesson's terminal. Undefined if the lab has no terminal. */
 export type Typist = ((text: string) => void) | undefined;
 
 const COPIED_MS = 1200;
 const CTRL_C = '\x03';
-/** A shell throws away what is typed while it handles an interrupt. */
+/** A shell discards its input while it handles an interrupt. */
 const AFTER_INTERRUPT_MS = 300;
 
-/** A lesson's text. It is made of elements and never of HTML, and has no attribute but those that are written here. */
+/** Renders a lesson's text from parsed elements, never from raw HTML, and only with the attributes that are set here. */
 export function LessonText({ nodes, type }: { nodes: readonly TextNode[]; type: Typist }) {
   const draw = (node: TextNode): ComponentChild => {
     if (typeof node === 'string') return node;
@@ -35,7 +35,7 @@ function Code({ element, type }: { element: TextElement; type: Typist }) {
   const text = textOf(element);
   const runs = element.action !== 'copy' && type !== undefined;
   const act = ({ target }: Event) => {
-    // A click that ends a selection is not meant for the command. A button leaves an earlier selection as it is.
+    // Ignore a click that finishes a text selection. A click on the button always counts, even if text is selected.
     if (getSelection()?.isCollapsed === false && (target as Element).closest('button') === null) return;
     if (!runs)
       void navigator.clipboard.writeText(text).then(() => {
@@ -56,7 +56,7 @@ function Code({ element, type }: { element: TextElement; type: Typist }) {
         <Button aria-label={`${verb}: ${text}`}>{verb}</Button>
       </div>
     );
-  // Words that can only be copied are many, and would each be a stop of the Tab key.
+  // Copy-only snippets are not buttons, because there are many and each would be a tab stop.
   if (!runs)
     return (
       <code class="is-copy" title={verb} data-verb={verb} onClick={act}>
@@ -96,7 +96,7 @@ function reveal(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: 'nearest' });
 }
 
-/** The pane is narrow, and lines from the middle of a function have many spaces in common. */
+/** Removes the common indentation, because the pane is narrow. */
 function withoutIndent(text: string): string {
   const width = (text.match(/^ *(?=\S)/gm) ?? []).reduce(
     (least, { length }) => Math.min(least, length),

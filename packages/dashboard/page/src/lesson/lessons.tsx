@@ -5,7 +5,7 @@ import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { isLessonNode } from './lesson-node.ts';
 
-/** Shows the lesson in a lab that was made for lessons. Other labs load none of its code. */
+/** Shows the lesson pane in a lesson lab. Other labs do not load its code. */
 export function Lessons() {
   const hasLessons = useStore(lab)?.members.some(isLessonNode) === true && !source.isReadOnly;
   const [Pane, setPane] = useState<FunctionComponent>();

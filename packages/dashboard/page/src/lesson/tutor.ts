@@ -5,7 +5,7 @@ import { source, type Stream } from '../api/source.ts';
 const RETRY_MS = 1500;
 const OUTPUT_CHARACTERS_MAX = 4000;
 
-/** The lesson as the tutor last told it, and why it tells no more. */
+/** The latest lesson state from the tutor, and the error if the connection to the tutor was lost. */
 export function useLessonView(): {
   readonly view: LessonView | undefined;
   readonly lost: string | undefined;
@@ -39,9 +39,9 @@ export function useLessonView(): {
 export interface Learn {
   readonly isBusy: boolean;
   readonly hasFailed: boolean;
-  /** What the last command has said of its progress, with the output of the lesson's scripts. */
+  /** The progress output of the last command, including the output of the lesson's scripts. */
   readonly output: string;
-  /** Runs `kubelab learn` with these words. The view shows what comes of it. */
+  /** Runs `kubelab learn` with these arguments. The result appears in the lesson view. */
   readonly run: (...words: readonly string[]) => void;
   /** Records that the user trusts the lesson in this folder, and runs `kubelab learn next`. */
   readonly trustNext: (folder: string) => void;
@@ -56,7 +56,7 @@ export function useLearn(): Learn {
     source.open('exec', `${LESSON_PATH}kubelab?${query}`, {
       onData: (text) =>
         setState((now) => ({ ...now, output: (now.output + text).slice(-OUTPUT_CHARACTERS_MAX) })),
-      // The end is the exit code, or a sentence if the command did not run.
+      // `why` is the exit code, or an error message if the command did not run.
       onEnd: (why) =>
         setState(({ output }) => ({
           isBusy: false,

@@ -8,10 +8,10 @@ import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 
 const REFRESH_MS = 5000;
-/** The search for an object's dependents lists many kinds, so an answer that took many requests is refreshed less often. */
+/** Finding an object's dependents lists many kinds, so a result that took many requests is refreshed less often. */
 const REFRESH_MS_PER_READ = 400;
 
-/** The answer of `kubelab why`: a card for a problem, and a note for an object that is healthy or was not examined. */
+/** The result of `kubelab why`: a card for a problem, or a note for an object that is healthy or was not examined. */
 export function Explained({ subject }: { subject: Subject }) {
   const [diagnosis, setDiagnosis] = useState<Diagnosis | undefined>();
   const at = useStore(moment);

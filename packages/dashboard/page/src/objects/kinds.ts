@@ -40,7 +40,7 @@ export function findKind(list: readonly Kind[], apiVersion: string, kind: string
   return list.find((each) => each.kind === kind && each.group === group);
 }
 
-/** Stands for the core group, and for no namespace, in the page's address. */
+/** The placeholder in URLs for the core group and for no namespace. */
 const NONE = '-';
 
 type Resource = Pick<Kind, 'group' | 'version' | 'resource'>;

@@ -5,7 +5,7 @@ import { openWatch, type WatchEvent } from '../api/live-list.ts';
 import type { Moment } from '../api/moment.ts';
 import type { Stream } from '../api/source.ts';
 
-/** A collection as the server's own table, which kubectl prints too. */
+/** A collection in the server-side Table format, which kubectl also prints. */
 export interface Table {
   readonly columns: readonly Column[];
   readonly rows: readonly Row[];

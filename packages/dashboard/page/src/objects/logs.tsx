@@ -17,7 +17,7 @@ type Pod = KubeObject &
   PodLike & { readonly spec?: { readonly containers?: readonly { readonly name: string }[] } };
 
 const LINES_MAX = 5000;
-/** Log streams of one page. For a workload with more pods, only the first ones are shown. */
+/** The maximum number of log streams in one view. For a larger workload, only the first pods are shown. */
 const SOURCES_MAX = 20;
 const TAIL_LINES = 200;
 const AGAIN_MS = 1000;
@@ -128,7 +128,7 @@ function useLogLines(namespace: string, sources: string): readonly Line[] {
   return lines;
 }
 
-/** Requests the log again when the container has ended, from the time of the last line on, so that the next container's log follows. */
+/** Follows a log across container restarts, by requesting it again from the time of the last line. */
 function followLog(namespace: string, source: string, onLine: (text: string) => void): () => void {
   const [pod = '', container = ''] = source.split('/');
   let isOver = false;
@@ -172,7 +172,7 @@ function followLog(namespace: string, source: string, onLine: (text: string) => 
   }
 }
 
-/** The colour depends on the pod's name only, so a pod always has the same. */
+/** The colour is derived from the pod's name, so it is stable. */
 function hueOf(source: string): number {
   let hash = 0;
   for (const character of source) hash = (hash * 31 + character.charCodeAt(0)) % 360;

@@ -47,7 +47,7 @@ export function ObjectPage({ kind, namespace, name }: Props) {
         },
         (why: unknown) => {
           setError(errorMessage(why));
-          // A live page keeps what it has while the API is away.
+          // In the live view, keep the last known object while the API is unavailable.
           if (at !== undefined || source.isReadOnly) setObject(undefined);
         },
       ),

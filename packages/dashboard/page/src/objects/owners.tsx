@@ -13,7 +13,7 @@ interface Place {
 }
 
 const REFRESH_MS = 3000;
-/** Limit for chains of owners; those that Kubernetes itself creates are shorter. */
+/** Limits the length of an owner chain. The chains that Kubernetes itself creates are shorter. */
 const CHAIN_MAX = 6;
 const CHILDREN_MAX = 24;
 /** The resources that each kind creates. */

@@ -10,7 +10,7 @@ export interface ObjectEdit {
   readonly isTrial: boolean;
 }
 
-/** The fields that were changed elsewhere as well, and the object's present text. */
+/** The fields that someone else has also changed, and the object's current text. */
 export interface Clash {
   readonly conflicts: readonly Conflict[];
   readonly theirs: string;
@@ -20,7 +20,7 @@ const YAML = 'application/yaml';
 /** An object that controllers write often may need several attempts: after each conflict the text has to be merged again. */
 const TRIES_MAX = 8;
 
-/** The object as YAML without `managedFields`, which are longer than all the rest and of no use to people. */
+/** The object as YAML without `managedFields`, which are long and not meant for editing. */
 export async function readText(path: string): Promise<string> {
   const yaml = await askText(`/k8s${path}`, { accept: YAML });
   return yaml.replace(/^ {2}managedFields:\n(?: {2}- .*\n| {4,}.*\n)*/m, '');

@@ -123,7 +123,7 @@ export async function openTerminal(
   };
 }
 
-/** The terminal library adds styles of its own. The page's content security policy only allows them with its nonce. */
+/** The terminal library adds styles of its own. The UI's content security policy only allows them with its nonce. */
 function withStyleNonce(act: () => void): void {
   const nonce = document.querySelector<HTMLMetaElement>('meta[name=style-nonce]')?.content ?? '';
   const create = document.createElement.bind(document);

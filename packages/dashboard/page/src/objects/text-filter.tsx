@@ -4,7 +4,7 @@ interface Props {
   readonly placeholder?: string;
 }
 
-/** The field that narrows a list to the entries with some text. */
+/** A search field that filters a list by text. */
 export function TextFilter({ value, onInput, placeholder = 'Filter by text' }: Props) {
   return (
     <input

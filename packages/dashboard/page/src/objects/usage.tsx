@@ -18,11 +18,11 @@ interface Usage {
 const POLL_MS = 5000;
 const POINTS_MAX = 360;
 const MIB = 1024 * 1024;
-/** The least time that the curve spans, so that the first points appear at its right end. */
+/** The minimum time span of the chart, so that the first points appear at its right edge. */
 const SPAN_SECONDS_MIN = 120;
 const HEIGHT_PX = 180;
 
-/** CPU and memory as curves that begin when the page is opened, because the metrics API has no history. */
+/** CPU and memory charts. They start empty when the view is opened, because the metrics API has no history. */
 export function Usage({ kind, object }: { kind: Kind; object: AnyObject }) {
   const { namespace, name } = object.metadata;
   const path =

@@ -70,7 +70,7 @@ export function YamlEditor({ path, object, onSaved }: Props) {
       setProblems(await problemsOf(error, edited));
     }
   };
-  /** Continues from the present object. Fields that both sides have changed take the values of the chosen side. */
+  /** Rebases the edit on the current object. Conflicting fields take the values of the chosen side. */
   const settle = async (
     { theirs, isTrial }: Clash & { readonly isTrial: boolean },
     prefer: 'mine' | 'theirs',
@@ -186,7 +186,7 @@ function ClashNotice({ clash, onSettle }: ClashProps) {
   );
 }
 
-/** One problem for each cause that the server names, at its line. The YAML parser is only loaded for this. */
+/** One problem for each cause in the server's error, with its line number. The YAML parser is loaded on demand. */
 async function problemsOf(error: unknown, text: string): Promise<Problem[]> {
   const status: Status | undefined = error instanceof ApiError ? error.status : undefined;
   const causes = status?.details?.causes ?? [];

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { AnyObject } from './kinds.ts';
 
-/** The YAML of an object that cannot be changed: one of the past, or of a recording. */
+/** The read-only YAML of an object from the past or from a recording. */
 export function YamlView({ object }: { object: AnyObject }) {
   const [text, setText] = useState('');
   const [hasManagers, setManagers] = useState(false);

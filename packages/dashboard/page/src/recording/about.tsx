@@ -13,7 +13,7 @@ export function faultText({ members, operation }: RecordedFault): string {
   return `${members.slice(0, NAMES_MAX).join(', ')}${more} ${DONE[operation]}`;
 }
 
-/** What the recording holds, what it lacks, and the faults that were caused. */
+/** A summary of the recording: what it contains, what is missing, and which faults were injected. */
 export function About({ replay }: { replay: Replay }) {
   const { lab, driver, madeAtMs, missing, faults, history } = replay.recording;
   return (

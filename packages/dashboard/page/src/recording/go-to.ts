@@ -1,7 +1,7 @@
 import type { Replay } from '@kubelab/inspect/recording';
 import { moment } from '../api/moment.ts';
 
-/** In a recording, no moment means its end. */
+/** In a recording, an undefined moment means its end. */
 export function goToTime(replay: Replay, wantedMs: number): void {
   const timeMs = Math.max(replay.startMs, wantedMs);
   moment.set(timeMs >= replay.endMs ? undefined : { revision: replay.revisionAt(timeMs), timeMs });

@@ -5,7 +5,7 @@ import { moment } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { StopwatchCard } from '../board/stopwatch-card.tsx';
 
-/** The stopwatch of the last fault of a node, as it stood at the moment shown. */
+/** The stopwatch of the last node fault, at the selected point in time. */
 export function RecordedStopwatch({ replay }: { replay: Replay }) {
   const nowMs = useStore(moment)?.timeMs ?? replay.endMs;
   const fault = lastNodeFault(replay, nowMs);

@@ -5,7 +5,7 @@ import { About } from './about.tsx';
 import { RecordedLogs } from './recorded-logs.tsx';
 import { Writes } from './writes.tsx';
 
-/** The parts of the page that only a recording has. */
+/** The tabs that only a recording has. */
 export const RECORDING_TABS = [
   ['changes', 'Changes'],
   ['logs', 'Logs'],
@@ -17,7 +17,7 @@ export function RecordingPage({ replay }: { replay: Replay }) {
   return here === 'logs' ? <RecordedLogs replay={replay} /> : <About replay={replay} />;
 }
 
-/** Says on every part of the page that this is a recording, and whether it is whole. */
+/** A header badge that shows that this is a recording, and whether it is complete. */
 export function Contents({ replay: { recording } }: { replay: Replay }) {
   const { length } = recording.missing;
   return (

@@ -22,7 +22,7 @@ interface Props {
   readonly only?: { readonly kind: Kind; readonly namespace: string | undefined; readonly name: string };
 }
 
-/** Writes, the newest first: who made each, and what it has changed. */
+/** A list of writes, newest first, each with its author and its changes. */
 export function Writes({ replay, only }: Props) {
   const revision = useStore(moment)?.revision ?? replay.history.last;
   const [filter, setFilter] = useState('');

@@ -29,7 +29,7 @@ const TABS = [
   ['store', 'etcd'],
 ] as const;
 
-/** The page follows the lab once, however often it is drawn. */
+/** Ensures that the lab is polled by only one loop, however often the app renders. */
 let isFollowing = false;
 const RETRY_MS = 1500;
 
@@ -119,7 +119,7 @@ function ServerNotice() {
   );
 }
 
-/** Shows whose permissions the page uses. */
+/** Shows whose permissions the UI uses. */
 function Identity({ session, onSession }: { session: Session; onSession: (next: Session) => void }) {
   const change = async (token: string) => {
     onSession(await askJson<Session>('/session', { method: 'POST', body: { token } }));

@@ -1,6 +1,6 @@
 import type { ApiError } from '../api/http.ts';
 
-/** Shown instead of the page while it cannot be used. */
+/** Shown instead of the UI while it cannot be used. */
 export function Gate({ problem }: { problem: ApiError }) {
   const needsKey = problem.code === 401;
   return (

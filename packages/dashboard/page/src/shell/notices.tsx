@@ -8,7 +8,7 @@ interface Notice {
 
 const SHOWN_MS = 9000;
 const notices = new Store<readonly Notice[]>([]);
-/** The id of the page's next notice. */
+/** The ID of the next notice. */
 let next = 1;
 
 export function notify(text: string): void {

@@ -1,6 +1,6 @@
 import { Store } from '../api/store.ts';
 
-/** The page's route, kept behind `#` in the address, so that the server need not know it. */
+/** The current route. It is kept in the URL fragment, so the server does not need to know it. */
 export interface Route {
   readonly parts: readonly string[];
   readonly query: URLSearchParams;

@@ -16,7 +16,7 @@ function read(): Theme {
   return text === 'light' || text === 'dark' ? text : 'auto';
 }
 
-/** The whole page has one theme. */
+/** The theme is global. */
 let theme = read();
 
 function apply(): void {

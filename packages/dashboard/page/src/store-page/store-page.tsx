@@ -11,7 +11,7 @@ import { KillOrStart, toneOf } from '../board/members.tsx';
 import { Menu } from '../shell/menu.tsx';
 import { attempt } from '../shell/notices.tsx';
 
-/** A member's view of its Raft group. The ids are those of the store. */
+/** A member's view of its Raft group. The ids are those of etcd. */
 interface RaftView {
   readonly id: string;
   readonly role: string;
@@ -28,7 +28,7 @@ const POLL_MS = 700;
 /** A member that is fewer entries behind than this is not shown as lagging, because messages always take some time. */
 const LAGS_FROM = 5;
 
-/** The store from inside: its leader, the position of each log, and the last entries in words. */
+/** The etcd view: the leader, the log position of each member, and a summary of the latest entries. */
 export function StorePage() {
   const lab = useStore(labStore);
   const views = useRaftViews(lab);

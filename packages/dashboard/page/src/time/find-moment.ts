@@ -11,9 +11,9 @@ import type { LeaseObject } from '../board/types.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** Known pairs of time and revision. They never change, so they are kept while the page is open. */
+/** Known pairs of time and revision. They never change, so they are kept while the UI is open. */
 let marks: readonly Known[] = [];
-/** The oldest revision that the store still has, as far as the page knows. */
+/** The oldest revision that etcd still has, as far as the UI knows. */
 let floor = 1;
 
 interface Leases {
@@ -21,10 +21,10 @@ interface Leases {
   readonly items: readonly LeaseObject[] | null;
 }
 
-/** Finds the revision that the store had at a time, or the oldest revision that it still has. */
+/** Finds the revision that etcd had at a time, or the oldest revision that it still has. */
 export async function findMoment(timeMs: number): Promise<Moment & { readonly isOldest: boolean }> {
   const now = await kube<Leases>(LEASES);
-  // Uses the cluster's clock, because this machine's may differ from that of the nodes that write the Leases.
+  // Use the times in the Leases, because the browser's clock may differ from the cluster's.
   learn(Number(now.metadata.resourceVersion), now.items ?? []);
   for (let probes = 0; probes < PROBES_MAX; probes++) {
     const guess = guessRevision(marks, timeMs, floor);
@@ -35,7 +35,7 @@ export async function findMoment(timeMs: number): Promise<Moment & { readonly is
       const { items } = await kube<Leases>(
         `${LEASES}?resourceVersion=${guess.probe}&resourceVersionMatch=Exact`,
       );
-      // Without a Lease the time of this revision is unknown. It is from before the first node joined, and treated like a compacted one.
+      // Without a Lease, the revision predates the first node and its time is unknown. Treat it as compacted.
       if (!learn(guess.probe, items ?? [])) floor = Math.max(floor, guess.probe + 1);
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 410) throw error;

@@ -5,13 +5,13 @@ import type { Moment } from '../api/moment.ts';
 import { Button } from '../shell/button.tsx';
 
 interface Props {
-  /** The moment to go back to. Without one the form saves the present. */
+  /** The moment to go back to. If undefined, the form saves the current state. */
   readonly at: Moment | undefined;
-  /** Called with a sentence about what was done, or with an empty one. */
+  /** Called with a message about what was done, or with '' on cancel. */
   readonly onClose: (note: string) => void;
 }
 
-/** The question that follows a click on "Save" or "Go back here". */
+/** The confirmation form for "Save" and "Go back here". */
 export function Saving({ at, onClose }: Props) {
   const [name, setName] = useState(() => `at-${new Date().toTimeString().slice(0, 8).replaceAll(':', '')}`);
   const [isBusy, setBusy] = useState(false);

@@ -16,7 +16,7 @@ const SETTLE_MS = 180;
 const MARKED =
   /^(NodeNotReady|NodeReady|Killing|Scheduled|FailedScheduling|BackOff|TaintManagerEviction|ScalingReplicaSet|Starting)$/;
 
-/** A bar for the last minutes. Moving its handle back makes the whole page show the cluster as it was, from the store's own revisions. */
+/** A timeline of the last minutes. Dragging its handle back shows the cluster as it was then, read from etcd's past revisions. */
 export function TimeBar() {
   const at = useStore(moment);
   const [minutes, setMinutes] = useState(() => Number(localStorage.getItem(KEY)) || 30);
@@ -28,7 +28,7 @@ export function TimeBar() {
   const pending = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
   const isPast = at !== undefined || wantedMs !== undefined;
   useEffect(() => {
-    // The bar does not move on while the past is shown.
+    // The timeline is frozen while the past is shown.
     if (isPast) return undefined;
     const timer = setInterval(() => setNow(Date.now()), 5000);
     return () => clearInterval(timer);
@@ -152,7 +152,7 @@ export function Marks({
 }) {
   const { items } = useObjects<EventObject>(recorded === undefined ? '/api/v1/events' : undefined);
   const seen = useRef<readonly EventObject[]>([]);
-  // The marks are always those of the live cluster, whatever moment the page shows.
+  // The marks are always those of the live cluster, whatever moment the UI shows.
   if (moment.value === undefined) seen.current = items;
   const marks = new Map<number, boolean>();
   for (const event of recorded ?? seen.current.slice(-MARKS_MAX * 4)) {

@@ -23,7 +23,7 @@ const POLL_MS = 2000;
 const ROWS_MAX = 1500;
 const TICKS = [0, 0.25, 0.5, 0.75];
 
-/** What the last change of an object has caused, as a waterfall. */
+/** A waterfall of the effects of an object's last change. */
 export function TraceTab({ subject }: { readonly subject: TraceSubject }) {
   const { query } = useStore(route);
   const untilRevision = useStore(moment)?.revision;
@@ -131,7 +131,10 @@ function Line({ row: { span, branches, remark }, extent, follow }: LineProps) {
   );
 }
 
-/** Reads all steps, and then the new ones. They come with the object as it was before, so that they include the write of that version. */
+/**
+ * Reads all steps once, and then polls for new ones. Each result is paired with the object from before the request, so that the
+ * steps include the write of that version.
+ */
 function useSteps(subject: TraceSubject) {
   const newest = useRef(subject);
   newest.current = subject;

@@ -1,15 +1,15 @@
 /**
- * Reads from the first bytes of a TLS connection which host the client wants, so that it can be passed on without being decrypted
+ * Reads the SNI host name from the first bytes of a TLS connection, so that the connection can be forwarded without being decrypted
  * (RFC 8446 §4.1.2, RFC 6066 §3).
  */
 
 const HANDSHAKE = 0x16;
 const CLIENT_HELLO = 1;
 const SERVER_NAME = 0;
-/** A ClientHello that is longer is not looked at. */
+/** A longer ClientHello is not parsed. */
 export const HELLO_BYTES_MAX = 16_384 + 5;
 
-/** The host in lower case, '' where the client names none, and undefined while more bytes are needed. */
+/** The host in lower case, '' if the client sends none, or undefined if more bytes are needed. */
 export function serverNameOf(bytes: Buffer): string | undefined {
   if (bytes.length < 5) return undefined;
   const end = 5 + bytes.readUInt16BE(3);
@@ -18,7 +18,7 @@ export function serverNameOf(bytes: Buffer): string | undefined {
   try {
     return readServerName(bytes.subarray(5, end));
   } catch (error) {
-    if (error instanceof RangeError) return ''; // lengths that lead out of the message
+    if (error instanceof RangeError) return ''; // A length points past the end of the message.
     throw error;
   }
 }
@@ -36,7 +36,7 @@ function readServerName(hello: Buffer): string {
   while (at + 4 <= end) {
     const [type, length] = [hello.readUInt16BE(at), hello.readUInt16BE(at + 2)];
     at += 4;
-    // A list of names, of which only host names exist.
+    // The extension is a list of names, but host names are the only defined type.
     if (type === SERVER_NAME && length > 5)
       return hello.toString('latin1', at + 5, at + 5 + hello.readUInt16BE(at + 3)).toLowerCase();
     at += length;

@@ -9,7 +9,7 @@ import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
 import { watch, type Watched } from '../../watch.ts';
 import { GROUP } from './core/types.ts';
 
-/** Of several versions the first of these is read. Fields that are used here are the same in all. */
+/** The versions in order of preference. The fields that are used here are the same in all of them. */
 const VERSIONS = ['v1', 'v1beta1', 'v1alpha3', 'v1alpha2'];
 
 export interface OptionalKindOptions {
@@ -19,7 +19,7 @@ export interface OptionalKindOptions {
   readonly onChange: () => void;
 }
 
-/** A kind of the Gateway API that a cluster may have or not, in one of several versions: it is watched while it is served. */
+/** An optional Gateway API kind, which is watched in its preferred version for as long as the cluster serves it. */
 export class OptionalKind<T extends KubeObject> {
   readonly #options: OptionalKindOptions;
   #definition: Informer<CustomResourceDefinition> | undefined;
@@ -33,7 +33,7 @@ export class OptionalKind<T extends KubeObject> {
     const definitions = this.#options.createInformers();
     this.#definition = followDefinition(definitions, this.#options.plural, (served) => this.#follow(served));
     definitions.start(signal);
-    // A definition that is missing causes no event.
+    // A missing definition causes no event, so also notify after the first list.
     definitions.waitForSync(signal).then(this.#options.onChange, () => undefined);
     signal.addEventListener('abort', () => this.#stop(), { once: true });
   }
@@ -47,7 +47,7 @@ export class OptionalKind<T extends KubeObject> {
     return this.#watched === undefined ? [] : this.#watched.informers.of(this.#watched.type).list();
   }
 
-  /** Whether what is missing is really not there. */
+  /** Whether the caches are synced, so that a missing object really does not exist. */
   get isComplete(): boolean {
     if (this.#definition?.hasSynced() !== true) return false;
     return this.#watched?.hasSynced() ?? true;
@@ -73,7 +73,7 @@ export class OptionalKind<T extends KubeObject> {
   }
 }
 
-/** Tells `onChange` the versions in which a kind of the Gateway API is served, or undefined if its definition is not established. */
+/** Calls `onChange` with the served versions of a Gateway API kind, or with undefined if its definition is not established. */
 export function followDefinition(
   informers: InformerFactory,
   plural: string,

@@ -1,7 +1,8 @@
 /**
- * The Gateway API: serves Gateways and their routes beside the Ingresses. `watcher.ts` follows the objects and writes their status, `core/`
- * decides on listeners and routes, and `ports.ts` listens, with `tls-port.ts` and `stream-forward.ts` for what is not HTTP.
- * Its other part, `optional/gateway-api/` in `controller-manager`, installs the kinds. Each joins by a line in its `../parts.ts`.
+ * The Gateway API: serves Gateways and their routes alongside Ingresses. `watcher.ts` watches the objects and writes their status,
+ * `core/` compiles listeners and routes, and `ports.ts` listens. `tls-port.ts` and `stream-forward.ts` handle non-HTTP traffic. The
+ * kinds are installed by `optional/gateway-api/` in `controller-manager`. Each part is registered in its package's
+ * `optional/parts.ts`.
  */
 import type { OptionalPart } from '../part.ts';
 import { chooseSecret } from './core/match.ts';

@@ -11,7 +11,7 @@ import { type ChosenStream, chooseGatewayRoute, chooseStream } from './core/matc
 import { forwardStream, UdpForwarder } from './stream-forward.ts';
 import { TlsPort } from './tls-port.ts';
 
-/** Serves the listeners of Gateways: beside Ingresses on the ports 80 and 443, and on further ports that it opens for them. */
+/** Serves the listeners of Gateways: alongside Ingresses on ports 80 and 443, and on additional ports that it opens. */
 export class GatewayPorts implements ServerPart {
   readonly #server: IngressServer;
   readonly #listeners: () => readonly ServedListener[];
@@ -58,7 +58,7 @@ export class GatewayPorts implements ServerPart {
       port.listen(listener.port, this.#server.address).catch((error: unknown) => {
         this.#open.delete(key);
         const { log } = this.#server.options;
-        log.warn('a port of a Gateway cannot be served', { port: listener.port, err: errorMessage(error) });
+        log.warn('failed to listen on a Gateway port', { port: listener.port, err: errorMessage(error) });
       });
     }
   }

@@ -5,11 +5,11 @@ import type { Duplex } from 'node:stream';
 import type { Target } from '../../core/routes.ts';
 import { CONNECT_TIMEOUT_MS } from '../../limits.ts';
 
-/** A client of UDP that sends nothing for so long is forgotten with its backend. */
+/** A UDP client's session expires after this idle time. */
 const UDP_IDLE_MS = 60_000;
 const UDP_CLIENTS_MAX = 10_000;
 
-/** Joins a client's connection with that of the first target that accepts one. */
+/** Pipes a client's connection to the first target that accepts a connection. */
 export function forwardStream(client: Duplex, targets: readonly Target[]): void {
   const [target, ...others] = targets;
   if (target === undefined || client.destroyed) {
@@ -44,7 +44,7 @@ interface UdpClient {
   usedAtMs: number;
 }
 
-/** A port of a Gateway that takes datagrams: each client stays with one backend while it sends. */
+/** A UDP port of a Gateway. Each client stays with one backend for as long as it keeps sending. */
 export class UdpForwarder {
   readonly #socket: UdpSocket;
   readonly #clients = new Map<string, UdpClient>();
@@ -60,7 +60,7 @@ export class UdpForwarder {
 
   async listen(port: number, address: string): Promise<void> {
     await once(this.#socket.bind(port, address), 'listening');
-    this.#socket.on('error', () => undefined); // an answer that cannot be sent is lost, as datagrams are
+    this.#socket.on('error', () => undefined); // A reply that cannot be sent is dropped, which UDP allows.
   }
 
   get port(): number {

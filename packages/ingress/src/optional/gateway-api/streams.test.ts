@@ -87,7 +87,7 @@ suite('connections through Gateways', () => {
     await ingress.stop();
   });
 
-  test('a port for TCP joins its clients with a backend', async () => {
+  test('a TCP port forwards its clients to a backend', async () => {
     const echo = await listening(createServer((socket) => socket.pipe(socket)));
     const port = await freePort();
     const routes = [{ hostname: '', backends: to(portOf(echo)) }];
@@ -100,7 +100,7 @@ suite('connections through Gateways', () => {
     });
   });
 
-  test('datagrams come back from the backend that got them', async () => {
+  test('UDP replies come from the backend that received the datagram', async () => {
     const echo = createSocket('udp4');
     echo.on('message', (data, from) => echo.send(data, from.port, from.address));
     echo.bind(0, '127.0.0.1');
@@ -120,7 +120,7 @@ suite('connections through Gateways', () => {
     });
   });
 
-  test('TLS for a TLSRoute is not decrypted, and other names on the port are served as before', async () => {
+  test('TLS for a TLSRoute is passed through, and other host names on the port are still served', async () => {
     const backend = await listening(
       createTlsServer({ cert: own.cert, key: own.key }, (socket) => socket.end('from the backend')),
     );
@@ -169,7 +169,7 @@ suite('connections through Gateways', () => {
       ]),
     });
 
-  test('gRPC is spoken without TLS, too, beside HTTP/1.1 on the same port', async () => {
+  test('gRPC works without TLS on the same port as HTTP/1.1', async () => {
     const backend = createHttp2Server();
     backend.on('stream', (stream) => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
@@ -186,7 +186,7 @@ suite('connections through Gateways', () => {
     session.close();
   });
 
-  test('a backend that a BackendTLSPolicy names has to show the right certificate', async () => {
+  test('a backend with a BackendTLSPolicy must present a matching certificate', async () => {
     const backend = await listening(
       createHttpsServer({ cert: own.cert, key: own.key }, (_request, response) => response.end('secret')),
     );

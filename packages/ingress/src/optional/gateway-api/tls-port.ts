@@ -17,10 +17,10 @@ interface TlsPortOptions {
   readonly targets: (stream: ChosenStream | undefined) => Target[];
 }
 
-/** The name that a client asks for decides whether its connection goes to a TLSRoute, and whether it has to show a certificate. */
+/** A TLS port. The SNI host name decides whether a connection goes to a TLSRoute, and whether it needs a client certificate. */
 export class TlsPort {
   readonly #options: TlsPortOptions;
-  /** Servers for requests, by the authorities whose certificates they demand of clients. The key undefined demands none. */
+  /** HTTPS servers, keyed by the CAs that they require for client certificates. The key `undefined` requires no certificate. */
   readonly #https = new Map<string | undefined, Server>();
   #streams: Server | undefined;
 
@@ -36,7 +36,7 @@ export class TlsPort {
     if (!this.takeByName(socket)) handOn(socket, this.#httpsServer(undefined));
   }
 
-  /** Returns false, and leaves the connection alone, if all names of this port are served alike. */
+  /** Returns false without touching the connection if all host names on this port are handled the same way. */
   takeByName(socket: Socket): boolean {
     const listeners = this.#options.listeners();
     for (const [authorities, server] of this.#https) {
@@ -52,7 +52,7 @@ export class TlsPort {
       const other = listeners.find(
         (each) => each.stream === undefined && each.isTls && hostMatches(each.hostname, host),
       );
-      // The more specific name counts, whether the listener decrypts or not.
+      // The more specific host name wins, whether or not its listener terminates TLS.
       const isStream =
         stream !== undefined && (other === undefined || compareHosts(stream.hostname, other.hostname) < 0);
       if (!isStream) handOn(socket, this.#httpsServer(other?.clientAuthorities));
@@ -70,7 +70,7 @@ export class TlsPort {
     return found;
   }
 
-  /** Decrypts connections for TLSRoutes, whose backends speak other protocols than HTTP. */
+  /** Terminates TLS for TLSRoutes, whose backends do not speak HTTP. */
   #createStreams(): Server {
     const { server, port, listeners, targets } = this.#options;
     return createTlsServer(

@@ -23,7 +23,7 @@ import {
 
 /** Listeners cannot use the ports of the node's own processes: DNS, the kubelet, kube-proxy and this one. */
 const NODE_PORTS: ReadonlySet<number> = new Set([53, 9153, 10_248, 10_249, 10_250, 10_254, 10_256]);
-/** The processes of all nodes notice a missing status. After this delay the first one writes it for all. */
+/** Every node notices a missing status. Each waits a random time up to this limit, so that usually only one writes it. */
 const STATUS_DELAY_MS = 500;
 const EMPTY: GatewayPlan = {
   listeners: [],
@@ -241,7 +241,7 @@ export class GatewayWatcher {
     } catch (error) {
       // Another node has written the status, or the object has changed. Its next event causes another attempt.
       if (isStatus(error, 'Conflict') || isStatus(error, 'NotFound')) return;
-      log.warn('status not written', { kind: type.kind, name: keyOf(object), err: errorMessage(error) });
+      log.warn('failed to write status', { kind: type.kind, name: keyOf(object), err: errorMessage(error) });
     }
   }
 }

@@ -9,7 +9,7 @@ const using = (name: string) =>
   pod(name, { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] } });
 const claim = (spec: object) => ({ metadata: { name: 'data' }, spec }) as PersistentVolumeClaim;
 
-test("a node takes as many of a driver's volumes as it can attach", () => {
+test("a node accepts only as many of a driver's volumes as it can attach", () => {
   const objects = {
     volumeClaim: (_: string, name: string) => claim({ volumeName: name }),
     volume: (name: string) => ({ spec: { csi: { driver: 'd', volumeHandle: name } } }) as PersistentVolume,

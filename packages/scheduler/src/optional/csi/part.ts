@@ -1,5 +1,5 @@
 /**
- * CSI volumes. `node-volume-limits.ts` knows how many a node can attach; the free space that drivers report is passed on to
+ * CSI volumes. `node-volume-limits.ts` enforces the attach limit of each node; the free space that drivers report is passed on to
  * `filters/volume-binding.ts`.
  * Its other parts are `optional/csi/` in `apiserver`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/storage/`.
  */

@@ -3,8 +3,8 @@ import type { InformerFactory } from '@kubelab/client';
 import type { AnyClaim } from './core/types.ts';
 
 /**
- * The claims as the informer has them, or as the scheduler has written them since. Without the latter a device that was just given away
- * would look free until the watch has caught up.
+ * The informer's claims, overlaid with the scheduler's own recent writes. Without the overlay, a device that was just allocated
+ * would look free until the watch catches up.
  */
 export class ClaimCache {
   readonly #informer;

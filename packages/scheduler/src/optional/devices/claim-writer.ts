@@ -34,7 +34,7 @@ export function isExtendedClaimOf({ metadata }: AnyClaim, pod: AnyPod): boolean 
   );
 }
 
-/** Writes the scheduler's decisions about claims. A claim that somebody else has changed is read and written again. */
+/** Writes the scheduler's decisions to claims. On a conflict, it reads the claim again and retries. */
 export class ClaimWriter {
   readonly #deps: Deps;
 
@@ -77,7 +77,7 @@ export class ClaimWriter {
     return this.#deps.client.update(ResourceClaim, { ...claim, metadata });
   }
 
-  /** Gives the devices back. */
+  /** Releases the claim's devices. */
   async deallocate(claim: AnyClaim): Promise<void> {
     await this.#retried(claim, (latest) => {
       const { allocation: _, reservedFor: __, devices: ___, ...status } = latest.status ?? {};
@@ -94,7 +94,7 @@ export class ClaimWriter {
     this.#deps.cache.wrote(written);
   }
 
-  /** Creates the claim for extended resources, of which the pod itself knows nothing. */
+  /** Creates the claim that backs the pod's extended resource requests. The pod's spec does not refer to it. */
   async createExtended(claim: Pick<AnyClaim, 'spec'>, { metadata }: AnyPod): Promise<AnyClaim> {
     const { name, uid, namespace = '' } = metadata;
     const owner = { apiVersion: 'v1', kind: 'Pod', name, uid, controller: true };

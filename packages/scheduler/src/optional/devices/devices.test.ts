@@ -77,7 +77,7 @@ async function start() {
   return { client, placed, settle, devices, stop: () => stop.abort() };
 }
 
-test('a claim gets a device that its expressions match, and its pod the node that has it', async (t) => {
+test("a claim gets a device that matches its selectors, and its pod is bound to that device's node", async (t) => {
   const { client, placed, devices, stop } = await start();
   t.after(stop);
   const expression = `device.attributes["${DRIVER}"].model == "large" &&
@@ -104,7 +104,7 @@ test('a selector that fails on one node keeps the pod pending, although another 
   assert.match(condition?.message ?? '', /^running "DynamicResources" filter plugin: .*CEL runtime error/);
 });
 
-test('DRA-1 no device is given to two claims; a pod for which none is left waits until one is free', async (t) => {
+test('DRA-1 no device is allocated to two claims, and a pod waits until a device is free', async (t) => {
   const { client, placed, settle, devices, stop } = await start();
   t.after(stop);
   for (const name of ['w', 'x', 'y', 'z', 'late']) client.seed(ResourceClaim, claim(name, one()));
@@ -119,7 +119,7 @@ test('DRA-1 no device is given to two claims; a pod for which none is left waits
   await placed('late');
 });
 
-test('devices of one claim share an attribute where a constraint says so', async (t) => {
+test('a matchAttribute constraint selects devices with the same attribute', async (t) => {
   const { client, placed, devices, stop } = await start();
   t.after(stop);
   const constraints = [{ matchAttribute: `${DRIVER}/numa` }];
@@ -129,7 +129,7 @@ test('devices of one claim share an attribute where a constraint says so', async
   assert.deepEqual(devices('pair'), ['b1', 'b2']);
 });
 
-test('partitions of a device draw on common counters', async (t) => {
+test('partitions of a device consume shared counters', async (t) => {
   const { client, placed, settle, stop } = await start();
   t.after(stop);
   const part = (name: string, memory: string) => ({
@@ -211,7 +211,7 @@ test('a device is shared until its capacity is used up', async (t) => {
   assert.notEqual(shares[0]?.shareID, shares[1]?.shareID);
 });
 
-test('a pod is bound once the driver has made its device ready, and looks further when that fails', async (t) => {
+test('a pod is bound once the driver reports its device ready, and is rescheduled if binding fails', async (t) => {
   const { client, placed, settle, stop } = await start();
   t.after(stop);
   const pool = { name: 'fabric', generation: 1, resourceSliceCount: 1 };
@@ -243,7 +243,7 @@ test('a pod is bound once the driver has made its device ready, and looks furthe
   assert.equal(await placed('p'), 'a');
 });
 
-test('a pod that counts devices as an extended resource gets a claim of its own for them', async (t) => {
+test('a pod that requests devices as an extended resource gets a generated claim', async (t) => {
   const { client, placed, stop } = await start();
   t.after(stop);
   client.mutate(DeviceClass, 'gpu', ({ spec }) => {
@@ -268,7 +268,7 @@ test('a pod that counts devices as an extended resource gets a claim of its own 
   );
 });
 
-test('an unused claim whose devices are on a node that is gone gets others', async (t) => {
+test('an unused claim whose devices are on a deleted node is reallocated', async (t) => {
   const { client, placed, devices, stop } = await start();
   t.after(stop);
   const matchFields = [{ key: 'metadata.name', operator: 'In', values: ['gone'] }];

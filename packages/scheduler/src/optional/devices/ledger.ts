@@ -1,7 +1,7 @@
 /**
  * Knows the devices of the cluster and their allocations, both from the status of claims and from decisions that are not written yet.
  * Invariants
- *   DRA-1  a device belongs to one claim at a time, but for claims with adminAccess and for shares of a device
+ *   DRA-1  a device belongs to one claim at a time, except for claims with adminAccess and for shares of a device
  */
 import {
   classForResource,
@@ -36,7 +36,7 @@ import { ClaimWriter, isExtendedClaimOf, isReservedFor } from './claim-writer.ts
 import { extendedResourcesOf, type NodePlan, PodPlan } from './pod-plan.ts';
 
 const PODS_PER_CLAIM_MAX = 256;
-/** Devices can also become unusable because time has passed. */
+/** Plans expire, because a device can also become unusable through a binding timeout. */
 const PLAN_LIFE_MS = 1_000;
 const READINESS_POLL_MS = 5_000;
 
@@ -55,11 +55,11 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   readonly #slices;
   readonly #taintRules;
   readonly #classes;
-  /** Allocations that are being written, by the claim's uid, or by the pod's for a claim that is yet to be created. */
+  /** Allocations that are being written, keyed by the claim's uid, or by the pod's uid if the claim does not exist yet. */
   readonly #promised = new Map<string, DeepReadonly<AllocationResult>>();
   /** Loaded on first use, because few clusters have devices and CEL takes time to load. */
   #selectors: Selectors | undefined;
-  /** What follows from the present claims and slices, computed when it is needed. */
+  /** Derived from the current claims and slices, and computed lazily. */
   #inUse: DevicesInUse | undefined;
   #newest: ReadonlyMap<string, readonly AnySlice[]> | undefined;
   #pools = new WeakMap<AnyNode, readonly Pool[]>();
@@ -68,7 +68,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     | { readonly pod: AnyPod; readonly plan: PodPlan | string | undefined; readonly madeMs: number }
     | undefined;
 
-  /** `onReady` is called when devices can be chosen for the first time, or others than before. */
+  /** `onReady` is called when devices first become allocatable, and when the taint rules change. */
   constructor(deps: LedgerDeps, onReady: () => void) {
     const { informers, client, clock } = deps;
     this.#deps = deps;
@@ -131,7 +131,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     const left =
       resources.length === 0 ? [] : this.#claims.list().filter((one) => isExtendedClaimOf(one, pod));
     if (left.length > 0) {
-      // It is from an earlier attempt whose end was not seen. The pod is woken by its deletion.
+      // The claim is left over from an interrupted attempt. Its deletion wakes the pod.
       for (const claim of left)
         if (!isTerminating(claim)) void this.#writer.delete(claim).catch(() => undefined);
       return 'cannot schedule extended resource claim';
@@ -291,7 +291,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     }
   }
 
-  /** After a failed binding: other pods can use the claims. */
+  /** Releases the pod's claims after a failed binding, so that other pods can use them. */
   async undo(pod: AnyPod): Promise<void> {
     const own = this.#claims
       .list()
@@ -301,7 +301,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   /**
-   * After no node was found: gives the devices of one claim back if they keep the pod from other nodes and nobody else uses them. Returns
+   * Called if no node fits. Deallocates one claim if it ties the pod to unsuitable nodes and no other pod uses it. Returns
    * upstream's text for the event.
    */
   deallocateFor(pod: AnyPod): string {
@@ -313,7 +313,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       ),
     );
     if (idle === undefined) return 'still not schedulable';
-    // The pod is woken by the change of the claim. If that fails, the next attempt comes here again.
+    // The update of the claim wakes the pod. If the update fails, the next attempt repeats it.
     void this.#writer.deallocate(idle).catch(() => undefined);
     return 'deallocation of ResourceClaim completed';
   }

@@ -1,7 +1,7 @@
 /**
- * Devices (dynamic resource allocation). `ledger.ts` knows which are free, `pod-plan.ts` has `core/allocate.ts` choose among them on a
- * node, `filter.ts` and `score.ts` judge nodes by that, and `claim-writer.ts` writes the choice into the claims.
- * Its other parts are `optional/devices/` in `apiserver`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
+ * Devices (dynamic resource allocation). `ledger.ts` tracks which are free, `pod-plan.ts` allocates them with `core/allocate.ts`,
+ * `filter.ts` and `score.ts` filter and score nodes, and `claim-writer.ts` writes the choice into the claims. Its other parts are
+ * `optional/devices/` in `apiserver`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
  */
 import { DeviceClass, ResourceClaim, ResourceSlice } from '@kubelab/api';
 import { anyChange } from '../../shell/events.ts';

@@ -8,11 +8,11 @@ import { type ExtendedRequests, extendedRequests } from './core/extended-resourc
 import { allocationOf } from './core/result.ts';
 import type { AnyClaim, AnyDeviceClass, DeviceWorld } from './core/types.ts';
 
-/** What the pod's claims get on one node. */
+/** The allocations for the pod's claims on one node. */
 export interface NodePlan {
   /** The new allocation of each claim that has none. */
   readonly allocations: ReadonlyMap<AnyClaim, AllocationResult>;
-  /** The claim for extended resources that the node only has by its drivers. */
+  /** The claim for extended resources that DRA drivers, not device plugins, provide on this node. */
   readonly extended?:
     | { readonly claim: AnyClaim; readonly mappings: ExtendedRequests['mappings'] }
     | undefined;
@@ -28,7 +28,7 @@ export interface PlanInput {
   readonly worldOf: (node: AnyNode) => DeviceWorld;
 }
 
-/** Judges nodes for one pod, as long as no claim and no device changes. */
+/** Evaluates nodes for one pod. Valid until a claim or device changes. */
 export class PodPlan implements DevicePlan {
   /** Allocated claims that some node could not use. */
   readonly refused = new Set<AnyClaim>();
@@ -55,7 +55,7 @@ export class PodPlan implements DevicePlan {
     return plan;
   }
 
-  /** Higher if the node has the alternatives that the claims name first. */
+  /** Higher if the node satisfies earlier alternatives in the claims' `firstAvailable` lists. */
   preference(node: AnyNode): number {
     const plan = this.on(node);
     if (typeof plan === 'string') return 0;

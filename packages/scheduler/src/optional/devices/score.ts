@@ -1,7 +1,7 @@
 import type { ScorePlugin } from '../../core/framework.ts';
 import { scaleToMax } from '../../core/normalize.ts';
 
-/** Prefers nodes with the devices that the alternatives in the pod's claims name first. */
+/** Prefers nodes that satisfy earlier alternatives in the `firstAvailable` lists of the pod's claims. */
 export const dynamicResourcesScore: ScorePlugin = {
   name: 'DynamicResources',
   score({ pod }, { objects: { devices } }) {

@@ -92,7 +92,7 @@ export function attachDetachController({ client, informers, events, clock }: Con
     // The cache of claims may be older than that of pods.
     if (onNode.some((pod) => volumesOf(pod).length < claimNamesOf(pod).length))
       return { requeueAfterMs: RETRY_MS };
-    // The volumes of a silent node are detached after a while.
+    // The volumes of an unreachable node are detached after a timeout.
     const isLeaving = onNode.some(({ metadata }) => metadata.deletionTimestamp !== undefined);
     return isLeaving ? { requeueAfterMs: SILENT_NODE_MS } : done;
   }

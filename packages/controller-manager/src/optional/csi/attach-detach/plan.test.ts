@@ -48,19 +48,19 @@ suite('attaching volumes', () => {
     assert.deepEqual(plan({ attachments: [attachment('n2')], pods: [] }), [[], [], []]);
   });
 
-  test('ATTACH-1 a volume for one node waits until the other has given it back', () => {
+  test('ATTACH-1 a single-node volume is not attached until it is detached from the previous node', () => {
     assert.deepEqual(plan({ attachments: [attachment('n2')] }), [[], [], ['n2']]);
     const shared = { attachments: [attachment('n2')], volumesOf: () => [volume(DRIVER, 'ReadWriteMany')] };
     assert.deepEqual(plan(shared), [['pv'], [], []]);
   });
 
-  test('drivers that attach nothing, and the folders of the lab, are left out', () => {
+  test("drivers that need no attachment and the lab's directory volumes are skipped", () => {
     const driver = () => ({ metadata: { name: DRIVER }, spec: { attachRequired: false } }) as CSIDriver;
     assert.deepEqual(plan({ driver }), [[], [], []]);
     assert.deepEqual(plan({ volumesOf: () => [volume('node.storage.kubelab.dev')] }), [[], [], []]);
   });
 
-  test('a pod holds its volumes until its kubelet has let them go, or the node is given up', () => {
+  test("a pod's volumes stay attached until the pod is removed, or its node is out of service or unreachable for too long", () => {
     const node = (ready: string, taints: object[] = []) =>
       ({ spec: { taints }, status: { conditions: [{ type: 'Ready', status: ready }] } }) as unknown as Node;
     const leaving = pod({ deletionTimestamp: new Date(0).toISOString() });
@@ -69,9 +69,15 @@ suite('attaching volumes', () => {
       ['running', pod(), node('True'), 0, true],
       ['ended', pod({}, { phase: 'Succeeded' }), node('True'), 0, false],
       ['leaving', leaving, node('True'), UNMOUNT_MS, true],
-      ['leaving a silent node', leaving, node('Unknown'), UNMOUNT_MS - 1, true],
-      ['leaving a node that was silent for long', leaving, node('Unknown'), UNMOUNT_MS, false],
-      ['leaving a node out of service', leaving, node('Unknown', outOfService), 0, false],
+      ['terminating on an unreachable node', leaving, node('Unknown'), UNMOUNT_MS - 1, true],
+      [
+        'terminating on a node that has been unreachable for too long',
+        leaving,
+        node('Unknown'),
+        UNMOUNT_MS,
+        false,
+      ],
+      ['terminating on an out-of-service node', leaving, node('Unknown', outOfService), 0, false],
     ];
     for (const [name, given, place, nowMs, want] of cases)
       assert.equal(holdsVolumes(given, place, nowMs), want, name);

@@ -12,9 +12,9 @@ import { OUT_OF_SERVICE } from '../../../pod-gc/plan.ts';
 import type { Cached } from '../../../shared/objects.ts';
 import type { CachedPod } from '../../../shared/pods.ts';
 
-/** The volumes of the lab's own classes are folders, which need not be attached. */
+/** The volumes of the lab's own storage classes are directories, which need no attachment. */
 const OWN_DRIVERS = /(^|\.)storage\.kubelab\.dev$/;
-/** Time that a silent node gets to unmount a volume, as in upstream. */
+/** How long an unreachable node gets to unmount a volume, as in upstream. */
 export const UNMOUNT_MS = 6 * 60_000;
 
 export interface WantedAttachment {
@@ -27,7 +27,7 @@ export interface WantedAttachment {
 export interface AttachPlan {
   readonly create: readonly WantedAttachment[];
   readonly remove: readonly Cached<VolumeAttachment>[];
-  /** Volumes that only one node may use and another one still has, with that node. */
+  /** Single-node volumes that are still attached to another node, with the name of that node. */
   readonly blocked: readonly { readonly volume: string; readonly node: string; readonly pod: CachedPod }[];
 }
 
@@ -81,8 +81,8 @@ function isAttached(name: string, { driver }: Pick<AttachSources, 'driver'>): bo
 }
 
 /**
- * Whether the pod still uses its volumes. A pod that is being deleted uses them until its kubelet has removed it. That does not hold for a
- * node that is out of service or has been silent for long.
+ * Whether the pod still uses its volumes. A terminating pod uses them until its kubelet has removed it, unless the node is out of
+ * service or has been unreachable for too long.
  */
 export function holdsVolumes(pod: CachedPod, node: Cached<Node> | undefined, nowMs: number): boolean {
   if (isPodTerminal(pod)) return false;

@@ -5,7 +5,7 @@ import { podSpec, startHarness } from '../../../testing/harness.ts';
 import { resourceClaimController } from './controller.ts';
 import { baseName } from './pod-claims.ts';
 
-test('RCL-1 RCL-2 a pod gets a claim from its template; its devices are free again when it has ended', async (t) => {
+test('RCL-1 RCL-2 a pod gets a claim from its template, and its devices are released when it terminates', async (t) => {
   const { client, quiet, stop } = await startHarness((deps) => [resourceClaimController(deps)], {
     prepare: (fake) => {
       fake.seed(ResourceClaimTemplate, {
@@ -44,7 +44,7 @@ const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu' } }]
 const FINALIZER = 'resource.kubernetes.io/delete-protection';
 const allocated = { allocation: { devices: { results: [] } } };
 
-test('a claim that was deleted is made again, under a name of which both parts are left', async (t) => {
+test('a deleted claim is recreated, and a long name keeps part of both the pod name and the claim name', async (t) => {
   const { client, quiet, stop } = await startHarness((deps) => [resourceClaimController(deps)], {
     prepare: (fake) => {
       fake.seed(ResourceClaimTemplate, {
@@ -71,7 +71,7 @@ test('a claim that was deleted is made again, under a name of which both parts a
   assert.match(baseName('w'.repeat(100), 'g'.repeat(50)), /^w{37}-g{18}$/);
 });
 
-test('RCL-2 only a claim that was in use gives its devices back, and then it can be deleted', async (t) => {
+test('RCL-2 a claim is deallocated only if it was in use, and can then be deleted', async (t) => {
   const claim = (name: string, uid?: string) => ({
     metadata: { name, namespace: 'default', finalizers: [FINALIZER] },
     spec: { devices },
@@ -89,7 +89,7 @@ test('RCL-2 only a claim that was in use gives its devices back, and then it can
   assert.deepEqual(client.find(ResourceClaim, 'default/early')?.status, allocated);
 });
 
-test('a pod that was put onto its node by hand gets its allocated claim reserved', async (t) => {
+test('an allocated claim is reserved for a pod that bypassed the scheduler', async (t) => {
   const { client, stop } = await startHarness((deps) => [resourceClaimController(deps)], {
     prepare: (fake) => {
       fake.seed(ResourceClaim, {

@@ -48,7 +48,7 @@ export function resourceClaimController(deps: ControllerDeps): ControllerSpec {
       claims.addHandler({
         onAdd: wakeClaim,
         onUpdate: (_old, claim) => wakeClaim(claim),
-        // A pod's generated claim is made again if somebody has deleted it.
+        // Recreate a pod's generated claim if it was deleted.
         onDelete: ({ metadata }) => {
           const owner = metadata.ownerReferences?.find(({ kind }) => kind === Pod.kind);
           if (owner !== undefined) enqueue(`${POD}${metadata.namespace}/${owner.name}`);

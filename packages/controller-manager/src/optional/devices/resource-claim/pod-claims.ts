@@ -17,18 +17,18 @@ import type { CachedClaim } from './unused-claims.ts';
 const CLAIM_NAME = 'resource.kubernetes.io/pod-claim-name';
 /** The API server adds five characters to a generated name, and 63 are allowed. */
 const LONGEST_BASE = 57;
-/** So many pods can use one claim. */
+/** The maximum number of pods that can share one claim. */
 const MOST_CONSUMERS = 256;
 
-/** The claims of one pod. */
+/** Creates and reserves the claims of pods. */
 export function podClaims({ client, informers, events }: ControllerDeps) {
   const claims = informers.of(ResourceClaim);
   const templates = informers.of(ResourceClaimTemplate);
-  /** Claims made here that the cache does not have yet. */
+  /** Claims that this controller has created and that are not in the cache yet. */
   const unseen = new Map<string, ResourceClaim>();
   return { makeClaims, reserve };
 
-  /** Makes those that the pod's templates ask for, and writes their names into the pod's status. */
+  /** Creates claims from the pod's templates, and records their names in the pod's status. */
   async function makeClaims(pod: CachedPod): Promise<void> {
     for (const key of unseen.keys()) if (claims.get(key) !== undefined) unseen.delete(key);
     const made = [];
@@ -49,7 +49,7 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
     await ifThere(() => client.patch(Pod, refOf(pod), patch, { type: 'strategic', subresource: 'status' }));
   }
 
-  /** Reserves allocated claims for a pod that was put onto its node without the scheduler, which does so otherwise. */
+  /** Reserves allocated claims for a pod that bypassed the scheduler, which normally does this. */
   async function reserve(pod: CachedPod): Promise<void> {
     const { name, uid, namespace } = pod.metadata;
     for (const wanted of pod.spec.resourceClaims ?? []) {
@@ -66,7 +66,7 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
     }
   }
 
-  /** The claim that the pod's status names, if it is still there and the pod's own. */
+  /** The claim named in the pod's status, if it still exists and belongs to the pod. */
   async function recorded(pod: CachedPod, wanted: string): Promise<CachedClaim | undefined> {
     const { namespace = '' } = pod.metadata;
     const name = pod.status?.resourceClaimStatuses?.find((one) => one.name === wanted)?.resourceClaimName;
@@ -77,7 +77,7 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
     return claim !== undefined && isControlledBy(claim, pod) ? claim : undefined;
   }
 
-  /** One that an earlier pass has made without reaching the pod's status. */
+  /** Finds a claim that an earlier pass created but did not record in the pod's status. */
   function existing(pod: CachedPod, name: string): CachedClaim | undefined {
     return [...claims.byNamespace(pod.metadata.namespace ?? ''), ...unseen.values()].find(
       (claim) => claim.metadata.annotations?.[CLAIM_NAME] === name && isControlledBy(claim, pod),
@@ -108,7 +108,7 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
   }
 }
 
-/** Both names stay recognizable in a long one: each is shortened in proportion. */
+/** If the combined name is too long, both parts are shortened proportionally so that they stay recognizable. */
 export function baseName(podName: string, claimName: string): string {
   const whole = `${podName}-${claimName}-`;
   if (whole.length <= LONGEST_BASE) return whole;

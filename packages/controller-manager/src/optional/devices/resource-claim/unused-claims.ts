@@ -14,7 +14,7 @@ export function isPodDone(pod: CachedPod): boolean {
   return isPodTerminal(pod) || (isTerminating(pod) && !pod.spec.nodeName);
 }
 
-/** Takes a claim from the pods that have ended. When it was the last one, the claim's devices are free for others. */
+/** Removes terminated pods from a claim's reservations, and releases its devices when no reservation is left. */
 export function unusedClaims({ client, informers }: ControllerDeps) {
   const pods = informers.of(Pod);
 
@@ -23,7 +23,7 @@ export function unusedClaims({ client, informers }: ControllerDeps) {
     const inUse: Consumer[] = [];
     for (const consumer of reserved) if (await mayRun(claim, consumer)) inUse.push(consumer); // RCL-2
     const isUnused = inUse.length === 0;
-    // A driver may allocate a claim before there is a pod for it. Only one that was in use is taken back.
+    // A driver may allocate a claim before any pod uses it, so only a claim that was in use is deallocated.
     if (inUse.length < reserved.length) await write(claim, inUse);
     else if (isUnused && isTerminating(claim) && isHeld(claim)) await write(claim, []);
     if (isUnused && !isTerminating(claim) && isLeftBehind(claim))
@@ -57,7 +57,10 @@ export function unusedClaims({ client, informers }: ControllerDeps) {
     return pod?.metadata.uid === uid && !isPodDone(pod);
   }
 
-  /** Whether it was made for a pod that has ended. The garbage collector removes it only with the pod, which may stay for long. */
+  /**
+   * Whether the claim was generated for a pod that has terminated. The garbage collector would only delete it with the pod, which
+   * may be kept for a long time.
+   */
   function isLeftBehind({ metadata }: CachedClaim): boolean {
     const owner = metadata.ownerReferences?.find((one) => one.controller === true && one.kind === Pod.kind);
     const pod = owner === undefined ? undefined : pods.get(`${metadata.namespace}/${owner.name}`);

@@ -14,7 +14,7 @@ import { deviceTaintEvictionController } from './controller.ts';
 const DRIVER = 'gpu.example.com';
 const broken = (timeAdded: string): DeviceTaint => ({ key: 'broken', effect: 'NoExecute', timeAdded });
 
-/** The pods `user` and `other`; the device of the first is tainted later. */
+/** Starts the pods `user` and `other`. The device of `user` is tainted later. */
 async function start(tolerations: DeviceToleration[] = []) {
   const harness = await startHarness((deps) => [deviceTaintEvictionController(deps, { withRules: true })], {
     prepare(client) {
@@ -56,7 +56,7 @@ async function start(tolerations: DeviceToleration[] = []) {
   return { ...harness, names, taint };
 }
 
-test('DTE-1 the user of a device with a NoExecute taint goes, others stay', async (t) => {
+test('DTE-1 only the pod that uses a device with a NoExecute taint is evicted', async (t) => {
   const { names, taint, events, stop } = await start();
   t.after(stop);
   await taint({ key: 'watch', effect: 'NoSchedule' });
@@ -69,7 +69,7 @@ test('DTE-1 the user of a device with a NoExecute taint goes, others stay', asyn
   );
 });
 
-test('DTE-2 a toleration counts from when the taint was added, and the taint may go before', async (t) => {
+test('DTE-2 tolerationSeconds count from when the taint was added, and removing the taint cancels the eviction', async (t) => {
   const { names, taint, events, pass, clock, stop } = await start([
     { key: 'broken', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 },
   ]);

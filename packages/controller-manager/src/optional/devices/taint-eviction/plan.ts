@@ -13,8 +13,8 @@ export type AllocatedDevice = Cached<DeviceRequestAllocationResult>;
 const EFFECT = 'NoExecute';
 
 /**
- * When the users of a claim have to go (ms since the epoch), undefined if never. Unlike a node's taints, those of devices say when they
- * were added, so that a restart changes nothing.
+ * When the pods that use the claims must be evicted (ms since the epoch); undefined if never. The time is based on the taint's
+ * `timeAdded`, so a controller restart does not change it.
  */
 export function evictionMs(
   claims: readonly Cached<ResourceClaim>[],
@@ -37,7 +37,7 @@ function endOf(
   return timeMs(taint.timeAdded) + 1000 * (seconds.length === 0 ? 0 : Math.min(...seconds));
 }
 
-/** Whether the taints that evict differ between two versions of a slice. */
+/** Whether two versions of a slice have the same NoExecute taints. */
 export function hasSameTaints(before: readonly Cached<Device>[] = [], now: typeof before = []): boolean {
   const evicting = (devices: typeof before) =>
     devices.flatMap(({ name, taints = [] }) =>

@@ -19,20 +19,20 @@ import {
 /** The settings of a BackendTLSPolicy, and the errors in it. */
 interface JudgedPolicy {
   readonly policy: DeepReadonly<BackendTlsPolicy>;
-  /** Undefined while it cannot be followed: nothing is then sent to its backends. */
+  /** Undefined if the policy is invalid. Nothing is sent to its backends then. */
   readonly tls: BackendTls | undefined;
   readonly conditions: readonly Condition[];
 }
 
-/** The objects of the API, with the policies that are asked for each Service that a route leads to. */
+/** The API objects, plus the BackendTLSPolicies to look up for each backend Service. */
 export interface BackendSources extends GatewaySources {
   readonly policies: BackendTlsPolicies;
 }
 
-/** How the connections to Services are secured, by the BackendTLSPolicies that name them. */
+/** The TLS settings for connections to Services, from the BackendTLSPolicies that target them. */
 export class BackendTlsPolicies {
   readonly #sources: GatewaySources;
-  /** `namespace/name`, with the port's name behind it where the policy has one. */
+  /** Keyed by `namespace/name`, followed by the port name if the policy has one. */
   readonly #byService = new Map<string, JudgedPolicy>();
   readonly #used = new Map<JudgedPolicy, Map<string, ParentReference>>();
 
@@ -48,7 +48,7 @@ export class BackendTlsPolicies {
     }
   }
 
-  /** Undefined if the Service's port decides on the protocol. `broken` if its policy is invalid. */
+  /** Returns undefined if no policy targets the Service port, and `broken` if its policy is invalid. */
   of(
     service: string,
     portName: string,
@@ -63,7 +63,7 @@ export class BackendTlsPolicies {
     return judged.tls ?? 'broken';
   }
 
-  /** By the policies' `namespace/name`; only those that a Gateway uses. */
+  /** The status of each policy that a Gateway uses, by `namespace/name`. */
   get status(): ReadonlyMap<string, readonly PolicyAncestorStatus[]> {
     return new Map(
       [...this.#used].map(([{ policy, conditions }, gateways]) => [
@@ -104,11 +104,11 @@ export class BackendTlsPolicies {
       authorities.push(text);
     }
     if (authorities.length === 0 && wellKnownCACertificates !== 'System')
-      return refuse('InvalidCACertificateRef', 'The policy names no certificates to trust');
+      return refuse('InvalidCACertificateRef', 'The policy specifies no CA certificates');
     return {
       policy,
       tls: { hostname, names, authorities: authorities.length === 0 ? undefined : authorities.join('\n') },
-      conditions: [condition('Accepted', true, 'Accepted', 'The policy is followed'), resolvedCondition([])],
+      conditions: [condition('Accepted', true, 'Accepted', 'The policy is applied'), resolvedCondition([])],
     };
   }
 }

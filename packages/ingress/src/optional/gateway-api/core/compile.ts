@@ -34,13 +34,13 @@ export interface ServedListener {
   readonly port: number;
   readonly isTls: boolean;
   readonly hostname: string;
-  /** Absent: requests are served. Else whole connections, or datagrams, are led to a backend. */
+  /** Set if the listener forwards whole connections or datagrams instead of HTTP requests. */
   readonly stream?: StreamListener | undefined;
   /** Routes by host name, in the order in which they are tried. */
   readonly routes: ReadonlyMap<string, readonly Route[]>;
   /** The Secrets with its certificates, as `namespace/name`. */
   readonly certificates: readonly string[];
-  /** If set, only clients with a certificate of one of these authorities are served. */
+  /** If set, clients must present a certificate issued by one of these CAs. */
   readonly clientAuthorities?: string | undefined;
 }
 
@@ -48,7 +48,7 @@ export interface StreamListener {
   readonly protocol: 'tls' | 'tcp' | 'udp';
   /** False if the backend decrypts the connection. */
   readonly isTerminated: boolean;
-  /** The older route first; without a host name it takes all. */
+  /** Oldest route first. A route without a host name matches all connections. */
   readonly routes: readonly { readonly hostname: string; readonly backends: readonly WeightedBackend[] }[];
 }
 
@@ -187,7 +187,7 @@ interface Attachment {
   readonly backends: readonly WeightedBackend[];
 }
 
-/** `Gateway/default/shop`, or that of a ListenerSet. */
+/** The key of a parent, such as `Gateway/default/shop` or `ListenerSet/default/extra`. */
 function parentKey({ metadata }: DeepReadonly<KubeObject>, parent: DeepReadonly<ParentReference>): string {
   const { group = GROUP, kind = 'Gateway', name, namespace = metadata.namespace ?? '' } = parent;
   return group === GROUP ? `${kind}/${namespace}/${name}` : '';
@@ -220,11 +220,11 @@ function attach(
     return hostnames.length === 0 ? [] : [{ listener, hostnames: [...new Set(hostnames)] }];
   });
   if (places.length === 0)
-    return refuse('NoMatchingListenerHostname', 'No listener has one of the host names');
-  // An unsupported route keeps its places: its requests must not go to another route, past a filter that may guard them.
+    return refuse('NoMatchingListenerHostname', "No listener matches the route's host names");
+  // An unsupported route stays attached, so that its requests cannot fall through to another route and bypass a filter.
   return unsupported === undefined
     ? { accepted: condition('Accepted', true, 'Accepted', 'The route is attached'), places }
-    : { ...refuse('UnsupportedValue', `Not served here: ${unsupported}`), places };
+    : { ...refuse('UnsupportedValue', `Not supported: ${unsupported}`), places };
 }
 
 function allows(
@@ -305,7 +305,7 @@ function statusOf(
   const asked = (gateway.spec.addresses ?? []).filter(({ value }) => value !== undefined && value !== '');
   const foreign = asked.some(({ value }) => !addresses.includes(value ?? ''));
   const accepted = foreign
-    ? notAccepted('UnsupportedAddress', "The Gateway asks for an address that is not the lab's")
+    ? notAccepted('UnsupportedAddress', 'The Gateway requests an address that does not belong to the lab')
     : condition(
         'Accepted',
         isServed,
@@ -314,8 +314,8 @@ function statusOf(
       );
   const programmed =
     isServed && !foreign
-      ? condition('Programmed', true, 'Programmed', 'The listeners take connections')
-      : condition('Programmed', false, 'Invalid', 'No listener takes connections');
+      ? condition('Programmed', true, 'Programmed', 'The listeners accept connections')
+      : condition('Programmed', false, 'Invalid', 'No listener accepts connections');
   return {
     addresses: addresses.map((value) => ({
       type: /^[\d.]+$|:/.test(value) ? 'IPAddress' : 'Hostname',

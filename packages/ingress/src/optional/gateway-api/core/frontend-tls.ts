@@ -1,4 +1,4 @@
-/** What a Gateway's `spec.tls` demands of clients. */
+/** Client certificate validation according to a Gateway's `spec.tls`. */
 import type { DeepReadonly } from '@kubelab/client';
 import { authoritiesIn, type GatewaySources, isGranted } from './sources.ts';
 import {
@@ -14,15 +14,15 @@ import {
 const INSECURE_MODE = 'AllowInsecureFallback';
 
 export interface ClientCheck {
-  /** The authorities of which one must have issued a client's certificate; undefined: every client is served. */
+  /** A client's certificate must be issued by one of these CAs. If undefined, every client is served. */
   readonly authorities?: string | undefined;
-  /** The listener's `Accepted`, if it must not serve. */
+  /** The listener's `Accepted` condition, if the listener must not serve. */
   readonly refusal?: Condition | undefined;
-  /** The listener's `ResolvedRefs`, if a reference is wrong. */
+  /** The listener's `ResolvedRefs` condition, if a reference is invalid. */
   readonly failure?: Condition | undefined;
 }
 
-/** GATEWAY-3: a listener that demands certificates of clients serves nobody without one, and nobody at all if it cannot check them. */
+/** GATEWAY-3: a listener that requires client certificates rejects clients without one, and all clients if it cannot verify them. */
 export function clientCheckOf(
   { metadata, spec }: DeepReadonly<Gateway>,
   listener: DeepReadonly<Listener>,
@@ -31,7 +31,10 @@ export function clientCheckOf(
   if ((listener.protocol !== 'HTTPS' && listener.protocol !== 'TLS') || isPassthrough(listener)) return {};
   if (listener.tls?.frontendValidation !== undefined)
     return {
-      refusal: notAccepted('UnsupportedValue', "Clients are checked by the Gateway's tls.frontend only"),
+      refusal: notAccepted(
+        'UnsupportedValue',
+        "Client certificates can only be configured in the Gateway's tls.frontend",
+      ),
     };
   const frontend = spec.tls?.frontend;
   const { validation } =
@@ -40,7 +43,7 @@ export function clientCheckOf(
   const isDemanded = validation.mode !== INSECURE_MODE;
   if (isDemanded && listener.protocol === 'TLS')
     return {
-      refusal: notAccepted('UnsupportedValue', 'Only listeners for HTTPS check certificates of clients'),
+      refusal: notAccepted('UnsupportedValue', 'Only HTTPS listeners can verify client certificates'),
     };
 
   const own = metadata.namespace ?? '';
@@ -68,7 +71,7 @@ export function clientCheckOf(
   if (authorities.length === 0)
     return {
       failure,
-      refusal: notAccepted('NoValidCACertificate', 'There is no authority to check clients by'),
+      refusal: notAccepted('NoValidCACertificate', 'There is no valid CA certificate to verify clients with'),
     };
   return { failure, authorities: isDemanded ? authorities.join('\n') : undefined };
 }
@@ -87,6 +90,8 @@ export function tlsConditions({ spec: { tls } }: DeepReadonly<Gateway>): Conditi
       ),
     );
   if (tls?.backend?.clientCertificateRef !== undefined)
-    conditions.push(unresolved('InvalidClientCertificateRef', 'No certificate is shown to backends here'));
+    conditions.push(
+      unresolved('InvalidClientCertificateRef', 'Client certificates for backends are not supported'),
+    );
   return conditions;
 }

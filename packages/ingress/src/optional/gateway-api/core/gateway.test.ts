@@ -88,8 +88,8 @@ const reasons = (conditions: readonly Condition[] | undefined) =>
 const verdict = (plan: GatewayPlan, name: string) =>
   reasons(plan.routeStatus.get(`HTTPRoute/${name}`)?.[0]?.conditions);
 
-suite('routes of Gateways', () => {
-  test('the most specific match has a request: host, exact path, longer path, method, headers, query', () => {
+suite('Gateway routes', () => {
+  test('the most specific match wins: host, exact path, longer path, method, headers, query', () => {
     const match = (more: object) => ({ path: { type: 'PathPrefix', value: '/' }, ...more });
     const plan = compileGateways(
       sources({
@@ -139,7 +139,7 @@ suite('routes of Gateways', () => {
     );
   });
 
-  test('GATEWAY-2 the listener with the most specific name has all requests for it', () => {
+  test('GATEWAY-2 the listener with the most specific host name handles all requests for that host', () => {
     const listeners = [http, { ...http, name: 'shop', hostname: 'shop.example.org' }];
     const parentRefs = [{ name: 'gw', sectionName: 'http' }];
     const plan = compileGateways(
@@ -149,7 +149,7 @@ suite('routes of Gateways', () => {
     assert.equal(ask(plan, facts('shop.example.org', '/')), undefined);
   });
 
-  test('a route is told why it is not attached, or what it refers to in vain', () => {
+  test("a route's status says why it is not attached, or which reference is unresolved", () => {
     const foreign = { parentRefs: [{ name: 'gw', namespace: 'default' }] };
     const listeners = [{ ...http, hostname: '*.example.org' }];
     const cases: readonly (readonly [string, HttpRoute, Record<string, string>])[] = [
@@ -185,7 +185,7 @@ suite('routes of Gateways', () => {
     }
   });
 
-  test('a ReferenceGrant opens Services of its namespace to routes of another', () => {
+  test('a ReferenceGrant lets routes in another namespace use the Services of its namespace', () => {
     const grant = {
       metadata: meta('open', 'else'),
       spec: {
@@ -207,7 +207,7 @@ suite('listeners', () => {
     return { status, found: reasons(status?.listeners?.[0]?.conditions) };
   };
 
-  test('what cannot be served says why', () => {
+  test('an invalid listener reports the reason', () => {
     const https: Listener = { name: 'https', port: 443, protocol: 'HTTPS' };
     const cases: readonly (readonly [Listener[], Record<string, string>])[] = [
       [[http], { Accepted: 'True Accepted', Programmed: 'True Programmed', Conflicted: 'False NoConflicts' }],
@@ -236,7 +236,7 @@ suite('listeners', () => {
     }
   });
 
-  test('a Gateway with one valid listener of two is served, and says so', () => {
+  test('a Gateway with one valid and one invalid listener is served, and reports ListenersNotValid', () => {
     const { status } = judge(http, { name: 'sctp', port: 53, protocol: 'SCTP' });
     assert.deepEqual(reasons(status?.conditions), {
       Accepted: 'True ListenersNotValid',
@@ -244,7 +244,7 @@ suite('listeners', () => {
     });
   });
 
-  test('a certificate is taken from a Secret that has one', () => {
+  test('a certificate is read from a Secret that contains one', () => {
     const pem = (word: string) => Buffer.from(`-----BEGIN ${word}-----`).toString('base64');
     const secret = {
       data: { 'tls.crt': pem('CERTIFICATE'), 'tls.key': pem('PRIVATE KEY') },
@@ -272,8 +272,8 @@ suite('listeners', () => {
   });
 });
 
-suite('what a rule does to a request', () => {
-  test('host names of listener and route are narrowed to what both stand for', () => {
+suite('route rules', () => {
+  test('the host names of a listener and a route are intersected', () => {
     const cases: readonly (readonly [string, string, string | undefined])[] = [
       ['', 'a.org', 'a.org'],
       ['*.a.org', 'x.a.org', 'x.a.org'],
@@ -285,7 +285,7 @@ suite('what a rule does to a request', () => {
     for (const [a, b, want] of cases) assert.equal(intersect(a, b), want, `${a} ${b}`);
   });
 
-  test('weights share the requests, and zero gets none', () => {
+  test('requests are split by weight, and weight zero gets none', () => {
     const backend = (id: string, weight: number) => ({
       upstream: { id, targets: [] },
       weight,
@@ -299,7 +299,7 @@ suite('what a rule does to a request', () => {
     assert.equal(pickBackend([backend('none', 0)], 0.5), undefined);
   });
 
-  test('a prefix is replaced by whole elements', () => {
+  test('prefix replacement works on whole path elements', () => {
     const match = { type: 'prefix', path: '/foo' } as const;
     const cases: readonly (readonly [string, string, string])[] = [
       ['/xyz', '/foo/bar', '/xyz/bar'],
@@ -313,7 +313,7 @@ suite('what a rule does to a request', () => {
       assert.equal(changePath({ type: 'prefix', path }, match, given), want, `${path} ${given}`);
   });
 
-  test('a redirect keeps what its rule leaves open', () => {
+  test('a redirect keeps the parts of the URL that its rule does not set', () => {
     const match = { type: 'prefix', path: '/' } as const;
     const place = {
       isTls: false,
@@ -333,7 +333,7 @@ suite('what a rule does to a request', () => {
       assert.equal(redirectLocation({ code: 302, ...rule }, match, place), want);
   });
 
-  test('headers are set, added to and removed', () => {
+  test('headers are set, appended and removed', () => {
     const changes = [
       { action: 'set', name: 'a', value: '2' },
       { action: 'add', name: 'b', value: 'y' },
@@ -342,7 +342,7 @@ suite('what a rule does to a request', () => {
     assert.deepEqual(changeHeaders({ a: '1', b: 'x', c: 'z' }, changes), { a: '2', b: 'x,y' });
   });
 
-  test('pages of allowed origins may ask, others get no leave', () => {
+  test('only allowed origins get CORS headers', () => {
     const cors = {
       origins: ['https://*.shop.org'],
       allowsCredentials: true,
@@ -366,7 +366,7 @@ suite('what a rule does to a request', () => {
   });
 });
 
-test('a status is written only when something but its times differs, and times stay with what stays', () => {
+test('a status is written only if more than its timestamps differs, and unchanged conditions keep their times', () => {
   const wanted = { conditions: [{ type: 'Accepted', status: 'True', reason: 'Accepted', message: '' }] };
   const known = { conditions: [{ ...wanted.conditions[0], lastTransitionTime: 'then' }] };
   assert.ok(isSame(known, wanted));
@@ -378,7 +378,7 @@ test('a status is written only when something but its times differs, and times s
   });
 });
 
-test('requests for a route with an unknown filter get an error, and not the next route', () => {
+test('requests for a route with an unknown filter get an error instead of falling through to the next route', () => {
   const guarded = {
     matches: [{ path: { value: '/admin' } }],
     filters: [{ type: 'ExternalAuth' }],
@@ -389,7 +389,7 @@ test('requests for a route with an unknown filter get an error, and not the next
   assert.equal(plan.gatewayStatus.get('default/gw')?.listeners?.[0]?.attachedRoutes, 1);
 });
 
-test('GATEWAY-3 a listener demands the certificates that its Gateway names, or serves nobody', async () => {
+test("GATEWAY-3 a listener requires client certificates from its Gateway's CAs, or rejects all clients", async () => {
   const { cert, key } = await createAuthority('clients', Date.now());
   const data = { 'tls.crt': btoa(cert), 'tls.key': btoa(key) };
   const judge = (

@@ -52,8 +52,8 @@ function compile(objects: Partial<GatewaySources>): GatewayPlan {
 const conditionsOf = (plan: GatewayPlan, key: string) =>
   plan.routeStatus.get(key)?.[0]?.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`);
 
-suite('the other routes of Gateways', () => {
-  test('calls are led by service, method and headers', () => {
+suite('other route kinds', () => {
+  test('gRPC calls are routed by service, method and headers', () => {
     const rule = (name: string, method: object, headers?: { name: string; value: string }[]) => ({
       matches: [{ method, ...(headers === undefined ? {} : { headers }) }],
       ...to(name),
@@ -91,7 +91,7 @@ suite('the other routes of Gateways', () => {
     assert.deepEqual(ask('/shop.Cartridge/Add'), [undefined, undefined]);
   });
 
-  test('connections are led by port, and with TLS by the name that the client asks for', () => {
+  test('connections are routed by port, and TLS connections by SNI', () => {
     const stream = (kind: 'TLSRoute' | 'TCPRoute' | 'UDPRoute', name: string, hostnames?: string[]) => ({
       kind,
       route: {
@@ -145,7 +145,7 @@ suite('BackendTLSPolicy', () => {
   const reasons = (plan: GatewayPlan) =>
     plan.policyStatus.get('default/secure')?.[0]?.conditions.map(({ reason }) => reason);
 
-  test('its Service is trusted by the certificates that it names', () => {
+  test("the Service is verified against the policy's CA certificates", () => {
     const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'ca' }];
     const configMap = () => ({ data: { 'ca.crt': pem } }) as unknown as ConfigMap;
     const plan = compile({ routes, configMap, tlsPolicies: [policy({ caCertificateRefs })] });
@@ -153,7 +153,7 @@ suite('BackendTLSPolicy', () => {
     assert.deepEqual(reasons(plan), ['Accepted', 'ResolvedRefs']);
   });
 
-  test('nothing is sent while it cannot be followed, and the status says why', () => {
+  test('nothing is sent while the policy is invalid, and the status says why', () => {
     const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'missing' }];
     const plan = compile({ routes, tlsPolicies: [policy({ caCertificateRefs })] });
     assert.deepEqual(upstreamOf(plan)?.targets, []);
@@ -161,7 +161,7 @@ suite('BackendTLSPolicy', () => {
   });
 });
 
-test('a ListenerSet adds listeners to a Gateway that allows it, and the Gateway comes first in conflicts', () => {
+test('a ListenerSet adds listeners to a Gateway that allows it, and the Gateway wins conflicts', () => {
   const gateway = (from: string) =>
     ({
       metadata: meta('gw'),

@@ -10,8 +10,8 @@ export function setConditions(
 ): Condition[] {
   if (!isTaken)
     return [
-      notAccepted('NotAllowed', `The Gateway takes no listeners of "${keyOf(set)}"`),
-      condition('Programmed', false, 'Invalid', 'No listener takes connections'),
+      notAccepted('NotAllowed', `The Gateway does not allow listeners from "${keyOf(set)}"`),
+      condition('Programmed', false, 'Invalid', 'No listener accepts connections'),
     ];
   const isValid = listeners.every(({ isServed }) => isServed);
   const isServed = listeners.some((listener) => listener.isServed);
@@ -26,7 +26,7 @@ export function setConditions(
       'Programmed',
       isServed,
       isServed ? 'Programmed' : 'ListenersNotValid',
-      isServed ? 'The listeners take connections' : 'No listener takes connections',
+      isServed ? 'The listeners accept connections' : 'No listener accepts connections',
     ),
   ];
 }

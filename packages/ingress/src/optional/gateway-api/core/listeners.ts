@@ -34,7 +34,7 @@ export interface JudgedListener {
   readonly conditions: readonly Condition[];
 }
 
-/** Which routes a listener of each protocol takes. */
+/** The route kinds that a listener of each protocol accepts. */
 const KINDS: Readonly<Record<string, readonly RouteKind[]>> = {
   HTTP: ['HTTPRoute', 'GRPCRoute'],
   HTTPS: ['HTTPRoute', 'GRPCRoute'],
@@ -42,7 +42,7 @@ const KINDS: Readonly<Record<string, readonly RouteKind[]>> = {
   TCP: ['TCPRoute'],
   UDP: ['UDPRoute'],
 };
-/** Ingresses are served here, too. */
+/** Ingresses are served on these ports too. */
 const HTTP_PORT = 80;
 const HTTPS_PORT = 443;
 
@@ -52,7 +52,7 @@ export function ownerKind({ spec }: ListenerOwner): 'Gateway' | 'ListenerSet' {
   return 'gatewayClassName' in spec ? 'Gateway' : 'ListenerSet';
 }
 
-/** The listeners of a Gateway and of its ListenerSets, which come in the order of their precedence. */
+/** Validates the listeners of a Gateway and of its ListenerSets, which are given in order of precedence. */
 export function judgeListeners(
   gateway: DeepReadonly<Gateway>,
   sets: readonly DeepReadonly<ListenerSet>[],
@@ -89,7 +89,7 @@ export function judgeListeners(
         conflict,
         clients.failure ?? resolved,
         isServed
-          ? condition('Programmed', true, 'Programmed', 'The listener takes connections')
+          ? condition('Programmed', true, 'Programmed', 'The listener accepts connections')
           : condition('Programmed', false, 'Invalid', 'The listener is not valid'),
       ],
     };
@@ -100,24 +100,25 @@ function judgeProtocol({ protocol, port, tls }: DeepReadonly<Listener>, sources:
   if (KINDS[protocol] === undefined)
     return notAccepted(
       'UnsupportedProtocol',
-      `Protocol ${protocol} is not served, only ${Object.keys(KINDS).join(', ')}`,
+      `Protocol ${protocol} is not supported; use one of ${Object.keys(KINDS).join(', ')}`,
     );
   if (protocol === 'HTTPS' && tls?.mode === 'Passthrough')
     return notAccepted(
       'UnsupportedProtocol',
-      'HTTPS is always terminated: use a listener of the protocol TLS',
+      'HTTPS is always terminated: use a TLS listener for passthrough',
     );
   const reserved = { [HTTP_PORT]: 'plain HTTP', [HTTPS_PORT]: 'TLS' }[port];
   const spoken = { HTTP: 'plain HTTP', HTTPS: 'TLS', TLS: 'TLS', UDP: reserved }[protocol];
   if (reserved !== undefined && reserved !== spoken)
-    return notAccepted('PortUnavailable', `Port ${port} is for ${reserved}`);
-  if (sources.isTaken(port)) return notAccepted('PortUnavailable', `The nodes use port ${port} themselves`);
+    return notAccepted('PortUnavailable', `Port ${port} is reserved for ${reserved}`);
+  if (sources.isTaken(port))
+    return notAccepted('PortUnavailable', `Port ${port} is used by the nodes' own components`);
   return condition('Accepted', true, 'Accepted', 'The listener is valid');
 }
 
 /**
- * Two listeners of a Gateway can share a port if they have the same protocol and different host names. Within one object both are in
- * conflict, else the one that comes later.
+ * Two listeners of a Gateway can share a port if they have the same protocol and different host names. If conflicting listeners are
+ * in the same object, both are marked; otherwise only the later one is.
  */
 function conflictOf(
   listener: DeepReadonly<Listener>,
@@ -130,12 +131,12 @@ function conflictOf(
   // TLS connections are distinguished by their host name, whether they are decrypted here or by the backend.
   const family = ({ protocol }: DeepReadonly<Listener>) => (protocol === 'TLS' ? 'HTTPS' : protocol);
   const conflict = (reason: string, what: string) =>
-    condition('Conflicted', true, reason, `Another listener has the port for ${what}`);
+    condition('Conflicted', true, reason, `Another listener uses the port for ${what}`);
   if (others.some((other) => family(other) !== family(listener)))
     return conflict('ProtocolConflict', 'another protocol');
   if (others.some(({ hostname }) => (hostname ?? '') === (listener.hostname ?? '')))
     return conflict('HostnameConflict', 'the same host name');
-  return condition('Conflicted', false, 'NoConflicts', 'No other listener is in the way');
+  return condition('Conflicted', false, 'NoConflicts', 'The listener has no conflicts');
 }
 
 function judgeReferences(
@@ -157,7 +158,7 @@ function judgeReferences(
     listener.protocol === 'HTTPS' || (listener.protocol === 'TLS' && !isPassthrough(listener));
   const references = isTerminated ? (listener.tls?.certificateRefs ?? []) : [];
   if (isTerminated && references.length === 0)
-    fail('InvalidCertificateRef', 'The listener names no certificate');
+    fail('InvalidCertificateRef', 'The listener has no certificateRefs');
   const from = { kind: ownerKind(owner), namespace: owner.metadata.namespace ?? '' };
   for (const { group = '', kind = 'Secret', name, namespace = from.namespace } of references) {
     const key = `${namespace}/${name}`;

@@ -5,20 +5,20 @@ import type { ServedListener, StreamListener } from './compile.ts';
 import { compareHosts, hostMatches, patternsFor } from './hostnames.ts';
 
 export interface ChosenStream {
-  /** The listener's. */
+  /** The listener's host name. */
   readonly hostname: string;
   readonly isTerminated: boolean;
   readonly backends: readonly WeightedBackend[];
 }
 
-/** The backends of a connection that came to this port; undefined where no listener is for connections like it. */
+/** The backends for a connection to this port; undefined if no listener matches its protocol and host. */
 export function chooseStream(
   listeners: readonly ServedListener[],
   port: number,
   protocol: StreamListener['protocol'],
   host = '',
 ): ChosenStream | undefined {
-  // The listener with the most specific name has the connection, as with requests.
+  // As with requests, the listener with the most specific host name wins.
   for (const { port: own, hostname, stream } of listeners) {
     if (stream?.protocol !== protocol || own !== port || !hostMatches(hostname, host)) continue;
     const route = stream.routes
@@ -58,7 +58,7 @@ export function chooseGatewayRoute(
   return undefined;
 }
 
-/** The Secret with the certificate of a host. That of a listener for all hosts comes after the one that Ingresses have. */
+/** The Secret with the certificate for a host. An Ingress's certificate takes precedence over that of a listener without a host name. */
 export function chooseSecret(
   listeners: readonly ServedListener[],
   host: string,

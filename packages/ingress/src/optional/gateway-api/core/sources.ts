@@ -70,13 +70,13 @@ export function isGranted(
   );
 }
 
-/** The certificates in `ca.crt` of a ConfigMap; undefined if it has none. */
+/** The CA certificates in a ConfigMap's `ca.crt`; undefined if it has none. */
 export function authoritiesIn(sources: GatewaySources, key: string): string | undefined {
   const text = sources.configMap?.(key)?.data?.['ca.crt'] ?? '';
   return attempt(() => new X509Certificate(text).subject) === undefined ? undefined : text;
 }
 
-/** Whether an object in the namespace `own` takes routes or listeners from `namespace`. */
+/** Whether an object in the namespace `own` accepts routes or listeners from `namespace`. */
 export function takesFrom(
   namespace: string,
   own: string | undefined,

@@ -38,7 +38,7 @@ export interface Listener {
   readonly tls?: {
     readonly mode?: string;
     readonly certificateRefs?: readonly ObjectReference[];
-    /** What experimental releases before 1.4 had in the place of the Gateway's `tls.frontend`. */
+    /** The predecessor of the Gateway's `tls.frontend`, in experimental releases before 1.4. */
     readonly frontendValidation?: unknown;
   };
   readonly allowedRoutes?: {
@@ -61,7 +61,7 @@ export interface GatewayStatus {
   readonly attachedListenerSets?: number;
 }
 
-/** How the certificates of clients are checked. */
+/** How client certificates are verified. */
 interface FrontendTls {
   readonly validation?: { readonly caCertificateRefs?: readonly ObjectReference[]; readonly mode?: string };
 }
@@ -85,7 +85,7 @@ export interface Gateway extends KubeObject {
   status?: GatewayStatus;
 }
 
-/** Further listeners of a Gateway, which another team can keep in its own namespace. */
+/** Additional listeners for a Gateway, which another team can manage in its own namespace. */
 export interface ListenerSet extends KubeObject {
   spec: { parentRef: ObjectReference; listeners: Listener[] };
   status?: Pick<GatewayStatus, 'conditions' | 'listeners'>;
@@ -188,7 +188,7 @@ export interface GrpcMatch {
 type GrpcRule = Omit<HttpRule, 'matches' | 'timeouts'> & { readonly matches?: readonly GrpcMatch[] };
 export type GrpcRoute = RouteWith<{ rules?: GrpcRule[] }>;
 
-/** A TLSRoute, TCPRoute or UDPRoute: it leads connections, or datagrams, and not requests. Only TLSRoutes have host names. */
+/** A TLSRoute, TCPRoute or UDPRoute, which routes connections or datagrams instead of requests. Only TLSRoutes have host names. */
 export type StreamRoute = RouteWith<{ rules: Pick<HttpRule, 'name' | 'backendRefs'>[] }>;
 
 export type RouteKind = 'HTTPRoute' | 'GRPCRoute' | 'TLSRoute' | 'TCPRoute' | 'UDPRoute';
@@ -237,12 +237,12 @@ export function resolvedCondition(failures: readonly Condition[]): Condition {
   return failures[0] ?? condition('ResolvedRefs', true, 'ResolvedRefs', 'All references are resolved');
 }
 
-/** The condition as one that was judged by this generation of the object. */
+/** Sets the condition's `observedGeneration` to the object's generation. */
 export function observed(each: Condition, { metadata }: DeepReadonly<KubeObject>): Condition {
   return { ...each, observedGeneration: metadata.generation ?? 0 };
 }
 
-/** The backend decrypts the connection. */
+/** Whether the backend, not the Gateway, terminates TLS. */
 export function isPassthrough({ protocol, tls }: Listener): boolean {
   return protocol === 'TLS' && tls?.mode === 'Passthrough';
 }

@@ -20,7 +20,7 @@ const selectors = new DeviceSelectors();
 interface World {
   readonly slices: readonly (Partial<ResourceSliceSpec> & { readonly devices?: Device[] })[];
   readonly claims: readonly DeviceClaim[];
-  /** Ids of devices that other claims have. */
+  /** IDs of devices that are allocated to other claims. */
   readonly taken?: readonly string[];
   readonly classes?: readonly DeviceClass[];
 }
@@ -95,18 +95,18 @@ const plain = (...names: string[]): Device[] => names.map((name) => ({ name }));
 const NONE = 'cannot allocate all claims';
 
 const cases: Record<string, World & { readonly gives: readonly (readonly string[])[] | string }> = {
-  'as many devices as are asked for, in the order of the slice': {
+  'allocates the requested number of devices, in slice order': {
     slices: [{ devices: plain('d2', 'd1', 'd0') }],
     claims: [{ requests: [request('r', { count: 2 })] }],
     gives: [['r=d2', 'r=d1']],
   },
-  'nothing if one is missing': {
+  'allocates nothing if one device is missing': {
     slices: [{ devices: plain('d0', 'd1') }],
     claims: [{ requests: [request('r', { count: 2 })] }],
     taken: ['d1'],
     gives: NONE,
   },
-  'all devices that match': {
+  'mode All allocates every matching device': {
     slices: [{ devices: [numa('d0', 0), numa('d1', 1), numa('d2', 1)] }],
     claims: [
       {
@@ -117,19 +117,19 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     ],
     gives: [['r=d1', 'r=d2']],
   },
-  'not all devices while one of them is in use': {
+  'mode All fails while one of the devices is in use': {
     slices: [{ devices: plain('d0', 'd1') }],
     claims: [{ requests: [request('r', { allocationMode: 'All' })] }],
     taken: ['d1'],
     gives: NONE,
   },
-  'devices in use, to an administrator': {
+  'admin access can use devices that are in use': {
     slices: [{ devices: plain('d0', 'd1') }],
     claims: [{ requests: [request('r', { allocationMode: 'All', adminAccess: true })] }],
     taken: ['d1'],
     gives: [['r=d0', 'r=d1']],
   },
-  'other devices to the first claim so that the second can be satisfied': {
+  'backtracks on the first claim so that the second can be satisfied': {
     slices: [{ devices: [numa('d0', 0), numa('d1', 1)] }],
     claims: [
       { requests: [request('r')] },
@@ -137,7 +137,7 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     ],
     gives: [['r=d1'], ['r=d0']],
   },
-  'devices with one value of an attribute': {
+  'matchAttribute selects devices with the same value': {
     slices: [{ devices: [numa('d0', 0), numa('d1', 1), numa('d2', 1)] }],
     claims: [
       {
@@ -147,14 +147,14 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     ],
     gives: [['x=d1', 'y=d2']],
   },
-  'devices with different values of an attribute': {
+  'distinctAttribute selects devices with different values': {
     slices: [{ devices: [numa('d0', 0), numa('d1', 0), numa('d2', 1)] }],
     claims: [
       { requests: [request('r', { count: 2 })], constraints: [{ distinctAttribute: `${DRIVER}/numa` }] },
     ],
     gives: [['r=d0', 'r=d2']],
   },
-  'the first alternative that can be satisfied': {
+  'uses the first alternative that can be satisfied': {
     slices: [{ devices: plain('d0', 'd1') }],
     claims: [
       {
@@ -172,7 +172,7 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     ],
     gives: [['r/two=d0', 'r/two=d1']],
   },
-  'no device with a taint unless the request tolerates it': {
+  'skips a tainted device unless the request tolerates the taint': {
     slices: [
       {
         devices: [
@@ -187,7 +187,7 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     ],
     gives: [['r=d1'], ['r=d0']],
   },
-  'partitions only as long as the common counter lasts': {
+  'allocates partitions until the shared counter is used up': {
     slices: [
       { sharedCounters: [{ name: 'card', counters: { memory: { value: '10Gi' } } }] },
       {
@@ -202,7 +202,7 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     claims: [{ requests: [request('r', { count: 2 })] }],
     gives: [['r=half-0', 'r=half-1']],
   },
-  'no partition whose counter another node has used up': {
+  'skips a partition whose counter another node has used up': {
     slices: [
       { sharedCounters: [{ name: 'card', counters: { memory: { value: '10Gi' } } }] },
       {
@@ -218,7 +218,7 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     taken: ['on-b'],
     gives: NONE,
   },
-  'a device for several claims while its capacity lasts': {
+  'shares a device between claims until its capacity is used up': {
     slices: [
       {
         devices: [
@@ -232,7 +232,7 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     })),
     gives: [['r=d0'], ['r=d0'], ['r=d1']],
   },
-  'no devices of other nodes': {
+  'skips the devices of other nodes': {
     slices: [
       { nodeName: 'b', devices: plain('d0') },
       {
@@ -245,24 +245,24 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
     claims: [{ requests: [request('r')] }],
     gives: [['r=d1']],
   },
-  'no more than 32 devices to one claim': {
+  'rejects a claim for more than 32 devices': {
     slices: [{ devices: plain(...Array.from({ length: 40 }, (_, index) => `d${index}`)) }],
     claims: [{ requests: [request('r', { count: 33 })] }],
     gives: 'claim default/c0: number of requested devices 33 exceeds the claim limit of 32',
   },
-  'a message if the class is missing': {
+  'reports a missing device class': {
     slices: [{ devices: plain('d0') }],
     claims: [{ requests: [request('r', { deviceClassName: 'gone' })] }],
     gives: 'claim default/c0, request r: could not retrieve device class gone',
   },
 };
 
-describe('on one node, claims get', () => {
+describe('allocation on one node', () => {
   for (const [name, { gives, ...world }] of Object.entries(cases))
     test(name, () => assert.deepEqual(choose(world), gives));
 });
 
-test('capacity is rounded up to what the device offers, and the rest counts with its default', () => {
+test('requested capacity is rounded up by the request policy, and other capacities use their defaults', () => {
   const policy = { default: '1Gi', validRange: { min: '1Gi', step: '2Gi' } };
   const capacity = {
     memory: { value: '16Gi', requestPolicy: policy },
@@ -285,7 +285,7 @@ test('capacity is rounded up to what the device offers, and the rest counts with
   ]);
 });
 
-test('pools are tried by name, whatever the order of their slices', () => {
+test('pools are tried in name order, regardless of the order of their slices', () => {
   const slices = ['rack', 'rack/1'].map((name, index) => ({
     pool: { name, generation: 1, resourceSliceCount: 1 },
     devices: plain(`d${index}`),
@@ -295,7 +295,7 @@ test('pools are tried by name, whatever the order of their slices', () => {
   assert.deepEqual(choose({ slices: slices.toReversed(), claims }), [['r=d0']]);
 });
 
-test('the allocation names the nodes that can use all devices, and the settings of class and claim', () => {
+test('the allocation selects the nodes that can use all devices, and includes the class and claim configuration', () => {
   const opaque = (parameters: Record<string, unknown>) => ({ opaque: { driver: DRIVER, parameters } });
   const [found] = allocate({
     slices: [{ allNodes: true, devices: plain('d0') }, { devices: plain('d1') }],

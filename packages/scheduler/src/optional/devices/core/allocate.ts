@@ -1,8 +1,8 @@
 /**
  * Chooses devices on one node for all claims of a pod together (upstream: `k8s.io/dynamic-resource-allocation/structured`). Pure.
  *
- * The search takes one claim after the other, for each claim one request after the other, and for each request the first devices that fit.
- * If the remaining requests cannot be satisfied then, it goes back and tries the next devices.
+ * This is a backtracking search. It goes through the claims and their requests in order, and picks the first devices that fit. If
+ * the remaining requests cannot be satisfied, it backtracks and tries the next devices.
  */
 import {
   type DeepReadonly,
@@ -24,7 +24,7 @@ const DEVICES_PER_CLAIM_MAX = 32;
 const STEPS_MAX = 50_000;
 const TAINT_EFFECTS = ['NoSchedule', 'NoExecute'];
 
-/** The claim or its class is wrong, so that no node can help. */
+/** The claim or its class is invalid, so no node can satisfy it. */
 export class AllocationError extends Error {
   override readonly name = 'AllocationError';
 }
@@ -37,7 +37,7 @@ export interface Choice {
   readonly candidate: Candidate;
   /** The claim's part of the capacity, if other claims may use the device too. */
   readonly share: Capacity | undefined;
-  /** Whether it draws on the counters of its pool. Further shares of a device do not. */
+  /** Whether this choice consumes counters of its pool. Only the first share of a device does. */
   readonly needsCounters: boolean;
 }
 
@@ -76,7 +76,7 @@ class Search {
   readonly #candidates: readonly Candidate[];
   readonly #counters: Counters;
   readonly #claims: readonly OpenClaim[];
-  /** Devices that are chosen as a whole, each with the claims that get it. An administrator may get one that another claim gets too. */
+  /** Exclusively chosen devices, each with the claims that get it. With admin access, several claims can get the same device. */
   readonly #taken = new Map<string, OpenClaim[]>();
   /** The chosen shares of each device. */
   readonly #shares = new Map<string, Capacity[]>();
@@ -254,7 +254,7 @@ class Search {
     if (needsCounters) this.#counters.giveBack(pool, device);
   }
 
-  /** A device that is shared already has its counters. */
+  /** A device that is already shared has already consumed its counters. */
   #hasShares(id: string): boolean {
     return this.#world.inUse.shared.has(id) || (this.#shares.get(id) ?? []).length > 0;
   }

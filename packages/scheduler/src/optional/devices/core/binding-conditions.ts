@@ -1,4 +1,4 @@
-/** Some devices are made ready only once a claim has them, which their drivers report in conditions. Pure. */
+/** Some devices are only prepared after they are allocated. Their drivers report readiness in binding conditions. Pure. */
 import { isConditionTrue } from '@kubelab/api';
 import type { AnyClaim } from './types.ts';
 

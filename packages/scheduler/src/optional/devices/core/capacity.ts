@@ -1,4 +1,4 @@
-/** The parts of a device's capacity that claims get when several share the device: pure. */
+/** Computes how much of a shared device's capacity each claim consumes. Pure. */
 import {
   type DeepReadonly,
   type DeviceCapacity,
@@ -56,7 +56,7 @@ function isAllowed(amount: Quantity, { requestPolicy }: DeepReadonly<DeviceCapac
   return step === undefined || (wholeOf(amount) - wholeOf(min)) % wholeOf(step) === 0n;
 }
 
-/** Whether the device still has that much beside what is used already. */
+/** Whether the device has this much capacity left, given what is already used. */
 export function isCapacityLeft(
   device: AnyDevice,
   taken: Capacity,

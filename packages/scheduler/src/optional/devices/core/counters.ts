@@ -1,4 +1,4 @@
-/** Partitions of a device draw on common counters, so that only some of them can be in use together. Pure. */
+/** Partitions of a device consume shared counters, so only some of them can be in use at the same time. Pure. */
 import { parseQuantity } from '@kubelab/api';
 import type { AnyDevice, DevicesInUse, Pool } from './types.ts';
 

@@ -1,7 +1,4 @@
-/**
- * Extended resources such as `example.com/gpu` that a driver of dynamic resource allocation provides. The pod's requests become a claim of
- * the scheduler's own. Pure.
- */
+/** Extended resources such as `example.com/gpu` that a DRA driver provides. The scheduler creates a claim for the pod's requests. Pure. */
 import type { DeepReadonly, DeviceRequest, PodExtendedResourceClaimStatus } from '@kubelab/api';
 import type { AnyPod } from '../../../core/pod-info.ts';
 import type { AnyDeviceClass } from './types.ts';
@@ -20,7 +17,7 @@ interface Need {
   readonly mappings: readonly Mapping[];
 }
 
-/** Init containers end before the others begin, so they use the same devices. */
+/** Init containers finish before the other containers start, so they can reuse the same devices. */
 export function extendedRequests(
   { spec }: AnyPod,
   resources: ReadonlyMap<string, AnyDeviceClass>,
@@ -63,7 +60,7 @@ export function extendedRequests(
 
 const countOf = ({ exactly }: DeviceRequest): number => exactly?.count ?? 0;
 
-/** The devices that a container needs besides those of `others`, which it can use first. */
+/** The devices that a container needs in addition to those of `others`, which it reuses first. */
 function needOf(
   container: Container | undefined,
   index: number,

@@ -18,7 +18,7 @@ function isFor(node: AnyNode, { nodeName, allNodes, nodeSelector }: Place): bool
   return allNodes === true || (nodeSelector !== undefined && nodeSelectorMatcher(nodeSelector)(node));
 }
 
-/** The slices with the taints that the cluster's rules add to those of the drivers. */
+/** Adds the taints from DeviceTaintRules to the devices of the slices. */
 export function withTaints(
   slices: readonly AnySlice[],
   rules: readonly DeepReadonly<DeviceTaintRule>[] = [],
@@ -47,10 +47,7 @@ export function newestSlices(slices: readonly AnySlice[]): ReadonlyMap<string, r
   return byPool;
 }
 
-/**
- * The pools with devices for the node, in the order in which they are tried: by name, and those with devices that first have to be made
- * ready after all others.
- */
+/** The pools with devices for the node, in the order in which they are tried: by name, but pools with binding conditions last. */
 export function poolsFor(node: AnyNode, byPool: ReadonlyMap<string, readonly AnySlice[]>): readonly Pool[] {
   const pools = [...byPool].flatMap(([id, slices]) => {
     const here = slices.filter((slice) => isUsable(slice, node));
@@ -62,7 +59,7 @@ export function poolsFor(node: AnyNode, byPool: ReadonlyMap<string, readonly Any
   return pools.toSorted((a, b) => compareLists(rank(a), rank(b)));
 }
 
-/** Counters belong to all nodes. */
+/** Slices with shared counters apply to all nodes. */
 function isUsable({ spec }: AnySlice, node: AnyNode): boolean {
   if ((spec.sharedCounters ?? []).length > 0) return true;
   if (spec.perDeviceNodeSelection !== true) return isFor(node, spec);

@@ -1,4 +1,4 @@
-/** Writes chosen devices down as the allocation of a claim: pure. */
+/** Converts the chosen devices to the allocation result of a claim. Pure. */
 import type { AllocationResult, DeepReadonly, NodeSelector, NodeSelectorTerm } from '@kubelab/api';
 import { semanticEqual } from '@kubelab/api';
 import type { AnyNode } from '../../../core/node-info.ts';
@@ -47,7 +47,7 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
   };
 }
 
-/** The settings for drivers: those of each class once, with the requests that use it, and then the claim's own. */
+/** The driver configuration: that of each class once, with the requests that use it, followed by the claim's own. */
 function configurationsOf(claim: AnyClaim, choices: readonly Choice[]): Configurations {
   const requests = claim.spec.devices?.requests ?? [];
   const chosen = choices.map(({ option }) => option);
@@ -80,7 +80,7 @@ function copied(
   return opaque === undefined ? {} : { opaque: { ...opaque, parameters: { ...opaque.parameters } } };
 }
 
-/** Where pods can use all of the devices; undefined: everywhere. */
+/** The nodes that can use all of the devices; undefined if every node can. */
 function selectorOf(choices: readonly Choice[], node: AnyNode): NodeSelector | undefined {
   const term: Required<NodeSelectorTerm> = { matchExpressions: [], matchFields: [] };
   for (const { candidate } of choices) {

@@ -26,7 +26,7 @@ export interface Pool {
   readonly state: 'ready' | 'incomplete' | 'invalid';
   /** The devices for the node, in the order in which they are tried. */
   readonly candidates: readonly Candidate[];
-  /** All devices of the pool, also those of other nodes, because they may draw on the same counters. */
+  /** All devices of the pool, including those of other nodes, because they may consume the same counters. */
   readonly devices: readonly AnyDevice[];
   /** The amount of each counter, by `set/counter`, in nano-units. */
   readonly counters: ReadonlyMap<string, bigint>;
@@ -34,7 +34,7 @@ export interface Pool {
 
 export type Capacity = Readonly<Record<string, Quantity>>;
 
-/** What claims have already. Devices to which an administrator has access are not in use because of that. */
+/** The devices that are already allocated. Allocations with admin access do not count. */
 export interface DevicesInUse {
   /** Ids of devices that belong to one claim. */
   readonly whole: ReadonlySet<string>;
@@ -44,7 +44,7 @@ export interface DevicesInUse {
   readonly capacity: ReadonlyMap<string, ReadonlyMap<string, bigint>>;
 }
 
-/** What an allocation depends on. */
+/** The inputs of an allocation. */
 export interface DeviceWorld {
   readonly node: AnyNode;
   readonly pools: readonly Pool[];
