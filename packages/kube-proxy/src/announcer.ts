@@ -38,7 +38,7 @@ export class Announcer {
     informers.of(EndpointSlice).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
   }
 
-  /** To be called when the caches are filled. */
+  /** Call this once the caches have synced. */
   start(): Promise<void> {
     return this.#keeper.sync();
   }
@@ -55,7 +55,7 @@ export class Announcer {
     for (const address of wanted) {
       if (current.has(address)) continue;
       await addresses.add(address);
-      log.info('answering for a balancer address', { address });
+      log.info('announcing load balancer address', { address });
     }
   }
 

@@ -3,7 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-/** Runs in a network namespace of its own. One client socket sends to a Service while its endpoint changes. */
+/** Runs in its own network namespace. One client socket keeps sending to a Service while its endpoint changes. */
 const PROGRAM = `
   import { createSocket } from 'node:dgram';
   import { once } from 'node:events';
@@ -51,7 +51,9 @@ const NETWORK = `
 for (const [mode, tool] of Object.entries({ nftables: 'nft', iptables: 'iptables', userspace: 'ip' })) {
   const missing = ['unshare', 'ip', 'conntrack', tool].find((name) => spawnSync(name, ['-V']).error);
   const skip = process.getuid?.() === 0 ? missing && `needs ${missing}` : 'needs root';
-  test(`${mode}: a UDP client follows its Service, and the TCP timeout is set`, { skip }, async () => {
+  test(`${mode}: a UDP client moves to the Service's new endpoint, and the TCP timeout is set`, {
+    skip,
+  }, async () => {
     const program = [process.execPath, '--input-type=module', '-e', PROGRAM];
     const { stdout } = await promisify(execFile)(
       'unshare',

@@ -5,7 +5,7 @@ import { staleFlows, type UdpEndpoints } from './core/stale-flows.ts';
 import type { ProxyFlags } from './flags.ts';
 import { runTool, succeeds } from './tools.ts';
 
-/** Deletes the conntrack entries of UDP flows that do not lead to one of these endpoints. */
+/** Deletes the conntrack entries of UDP flows whose destination is not one of these endpoints. */
 export async function forgetUdp(endpoints: UdpEndpoints, family: IpFamily, log: Logger): Promise<void> {
   const udp = ['-f', family.toLowerCase(), '-p', 'udp'];
   const listing = await runTool('conntrack', ['-L', ...udp]).catch((error: unknown) => {
@@ -29,7 +29,7 @@ export async function setTcpTimeouts(flags: ProxyFlags, log: Logger): Promise<vo
     if (seconds === 0) continue;
     const path = `/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_${state.replace('-', '_')}`;
     await writeFile(path, String(seconds)).catch((error: unknown) =>
-      log.warn('conntrack timeout not set', { err: errorMessage(error) }),
+      log.warn('failed to set conntrack timeout', { err: errorMessage(error) }),
     );
   }
 }

@@ -3,9 +3,9 @@ import type { InformerFactory } from '@kubelab/client';
 import type { Clock, Logger } from '@kubelab/component-base';
 import { proxiedServiceOf } from './core/services.ts';
 
-/** What the proxy, the announcer and the policies are given alike. */
+/** The dependencies that the proxy, the announcer and the policies share. */
 export interface NodeDeps {
-  /** The informers that they share, of Services and EndpointSlices. */
+  /** The shared informers for Services and EndpointSlices. */
   readonly informers: InformerFactory;
   readonly nodeName: string;
   readonly clock: Clock;

@@ -45,7 +45,7 @@ export class HealthServer {
     this.#servers.set(port, server);
     server.once('error', (error) => {
       this.#servers.delete(port);
-      this.#log.warn('a health-check node port cannot be served', { port, err: errorMessage(error) });
+      this.#log.warn('failed to listen on health-check node port', { port, err: errorMessage(error) });
     });
     server.listen(port);
   }

@@ -18,21 +18,21 @@ import type { ProxyMode } from './proxy.ts';
 import { nftApplier } from './table-keeper.ts';
 import { runTool, succeeds } from './tools.ts';
 
-/** The dummy interface that holds the Services' addresses. It stays down, so that nothing takes them for addresses of the node. */
+/** The dummy interface that holds the Service addresses. It stays down, so that they are not mistaken for node addresses. */
 export const DUMMY = 'kube-ipvs0';
 
 const SYSCTLS = {
   // Masquerading needs the connections of IPVS in the kernel's connection tracking.
   'vs/conntrack': 1,
-  // Clients leave a real server that is deleted, and lose their affinity to one that only drains.
+  // Move clients off a deleted real server, and drop their affinity to one that is draining.
   'vs/expire_nodest_conn': 1,
   'vs/expire_quiescent_template': 1,
-  // Upstream's strict ARP. Every node has a load balancer's address, and only the one that announces it may answer for it.
+  // Upstream's strict ARP. Every node binds a load balancer's address, but only the announcing node may answer ARP for it.
   'conf/all/arp_ignore': 1,
   'conf/all/arp_announce': 2,
 };
 
-/** Real servers that drain are deleted by the first sync after their last connection has ended. */
+/** A draining real server is deleted by the first sync after its last connection has closed. */
 const SYNC_PERIOD_MS = 30_000;
 
 interface IpvsRules {
@@ -58,12 +58,12 @@ export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRu
       const addresses = boundAddresses(servers.values(), settings);
       return { servers, addresses, table: compileIpvsRules([...servers.values()], addresses, settings) };
     },
-    // The rules that keep clients out come first, and the addresses that let them in come last.
+    // Install the filtering rules first, and bind the addresses that admit traffic last.
     async apply(before, after) {
       await applyTable(before?.table, after.table);
       const listed = listedServers(await runTool('ipvsadm', ['--list', '--numeric']), family);
       const script = ipvsScript(listed, after.servers, scheduler);
-      // The exit code of ipvsadm is that of the script's last line alone.
+      // The exit code of ipvsadm only reflects the last line of the script.
       if (script !== '') await runTool('ipvsadm', ['--restore'], script, { failsOnStderr: true });
       await bind(before?.addresses ?? (await addressesOfDummy(family)), after.addresses, family);
     },
@@ -80,7 +80,7 @@ export function nodeNetworks(nodeIp: string | undefined, family: IpFamily): stri
 }
 
 async function requireIpvs(): Promise<void> {
-  // The first question makes the kernel load its module.
+  // The first call makes the kernel load the module.
   await runTool('ipvsadm', ['--list', '--numeric']).catch((error: unknown) => {
     const problem = existsSync('/proc/net/ip_vs')
       ? `the mode ipvs needs the program ipvsadm (${errorMessage(error)})`

@@ -7,7 +7,7 @@ import { diffScript, EMPTY, fullScript, type RuleSet } from './core/ruleset.ts';
 import type { ServicePort, Target } from './core/services.ts';
 import { missingExpressions } from './nft.ts';
 
-/** Applies real rules in a network namespace of the test's own, with three "pods" as local addresses. */
+/** Applies real rules in a dedicated network namespace, with three "pods" as local addresses. */
 const NAMESPACE = `kubelab-proxy-test-${process.pid}`;
 const PODS = ['10.244.0.2', '10.244.0.3', '10.244.0.4'];
 const inside = (words: readonly string[], input?: string) =>
@@ -115,23 +115,23 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     assert.ok(PODS.includes(connect('127.0.0.1', 30_080, 1)[0] ?? ''));
   });
 
-  test('externalTrafficPolicy Local keeps outside clients here, and the node itself reaches all endpoints', () => {
+  test('externalTrafficPolicy Local keeps external clients on this node, while the node itself reaches all endpoints', () => {
     const all = web(PODS);
     apply([{ ...all, externalAddresses: ['203.0.113.7'], external: [], keepsSource: true }]);
     assert.ok(PODS.includes(connect('192.0.2.9', 30_080, 1)[0] ?? ''));
     assert.ok(PODS.includes(connect('203.0.113.7', 80, 1)[0] ?? ''));
   });
 
-  test('the kernel has what the rules are made of', async () => {
+  test('the kernel supports all expressions that the rules use', async () => {
     assert.deepEqual(await missingExpressions(), []);
   });
 
-  test('targets that are gone get nothing from the next transaction on', () => {
+  test('removed targets get no connections after the next transaction', () => {
     apply([web([PODS[1] ?? ''])]);
     assert.deepEqual(new Set(connect('10.96.0.7', 80, 20)), new Set([PODS[1]]));
   });
 
-  test('session affinity keeps a client with its target, also when others come and go', () => {
+  test('session affinity keeps a client on its target while other targets are added and removed', () => {
     apply([web(PODS, 100)]);
     const first = new Set(connect('10.96.0.7', 80, 15));
     assert.equal(first.size, 1);
@@ -140,14 +140,14 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     assert.deepEqual(new Set(connect('10.96.0.7', 80, 15)), first);
   });
 
-  test('a Service without targets, and an address without a Service, refuse at once', () => {
+  test('connections to a Service without targets, or to an unassigned address, are refused at once', () => {
     apply([web([])]);
     assert.deepEqual(connect('10.96.0.7', 80, 1), ['ECONNREFUSED']);
     assert.deepEqual(connect('10.96.99.99', 80, 1), ['ECONNREFUSED']);
     assert.deepEqual(connect('192.0.2.9', 30_080, 1), ['ECONNREFUSED']);
   });
 
-  test('a thousand services of ten targets are one transaction, and one change is a small one', () => {
+  test('a thousand Services with ten targets each fit in one transaction, and one change needs only a small one', () => {
     const many = Array.from({ length: 1000 }, (_, i): ServicePort => {
       const targets = Array.from({ length: 10 }, (_each, j) => ({
         address: `10.244.${i % 250}.${j + 2}`,

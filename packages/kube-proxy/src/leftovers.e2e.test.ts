@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
-/** Runs in a network namespace of its own. It applies three modes, and prints what the kernel has before and after the removal. */
+/** Runs in its own network namespace. It applies three modes, and prints the kernel's state before and after the cleanup. */
 const PROGRAM = `
   import { execSync } from 'node:child_process';
   import { realClock, silentLogger } from '@kubelab/component-base';
@@ -29,7 +29,7 @@ const PROGRAM = `
 
 const skip = spawnSync('unshare', ['--net', 'sh', '-c', 'nft list tables && iptables-save']).status !== 0;
 
-test('a mode removes what the others have left, and nothing else', {
+test('a mode removes the leftovers of other modes, and nothing else', {
   skip: skip && 'needs root, nft and iptables',
 }, () => {
   const words = ['--net', process.execPath, '--input-type=module', '-e', PROGRAM];

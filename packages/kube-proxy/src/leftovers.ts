@@ -25,7 +25,7 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
   },
 
   async ipvs() {
-    // Without the interface, virtual servers are those of another program.
+    // If the interface does not exist, any virtual servers belong to another program.
     if (!(await succeeds('ip', ['link', 'delete', DUMMY]))) return;
     await applyScript(Object.values(IPVS_TABLES).map(removalScript).join(''));
     await runTool('ipvsadm', ['--clear']);

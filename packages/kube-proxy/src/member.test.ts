@@ -8,7 +8,7 @@ import { silentLogger, startMember } from '@kubelab/component-base';
 import { freePort } from '@kubelab/component-base/testing';
 import { kubeProxy } from './member.ts';
 
-// The members find no program but an `nft` that keeps its scripts, so the machine's rules are not touched.
+// PATH contains only a fake `nft` that records its scripts, so the machine's rules are not touched.
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-proxy-'));
 writeFileSync(join(folder, 'nft'), `#!/bin/sh\n/bin/cat > '${folder}/script-'$$\n`, { mode: 0o755 });
 process.env.PATH = folder;
@@ -23,7 +23,7 @@ const start = (kubeconfig: string, ...more: string[]) =>
     },
   );
 
-test('two proxies in one process write the rules of their own clusters, and stop', async (t) => {
+test('two proxies in one process each write the rules of their own cluster, and stop cleanly', async (t) => {
   const members = [];
   for (const clusterIP of ['10.96.0.71', '10.96.0.72']) {
     const service = {
@@ -42,7 +42,7 @@ test('two proxies in one process write the rules of their own clusters, and stop
   assert.deepEqual(addresses.toSorted(), ['10.96.0.71', '10.96.0.72']);
 });
 
-test('the mode ipvs does not start without IPVS or with an unknown scheduler, and names the way out', async () => {
+test('ipvs mode does not start without IPVS or with an unknown scheduler, and suggests a fix', async () => {
   await assert.rejects(
     start('none', '--proxy-mode=ipvs'),
     /(no IPVS|needs the program ipvsadm).*"--proxy-mode nftables"/,
@@ -50,7 +50,7 @@ test('the mode ipvs does not start without IPVS or with an unknown scheduler, an
   await assert.rejects(start('none', '--proxy-mode=ipvs', '--ipvs-scheduler=best'), /best is not known/);
 });
 
-test('the plain HTTP ports report the health and the mode, and the health port has no metrics', async (t) => {
+test('the plain HTTP ports report the health and the mode, and the health port serves no metrics', async (t) => {
   const [health, local] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   const startedMs = Date.now();
   const member = await start(

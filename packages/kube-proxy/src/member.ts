@@ -36,7 +36,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
       'ipvs.scheduler': 'ipvs-scheduler',
       'conntrack.tcpEstablishedTimeout': 'conntrack-tcp-timeout-established',
       'conntrack.tcpCloseWaitTimeout': 'conntrack-tcp-timeout-close-wait',
-      // Upstream's `bindAddress` is the node's address, and not that of a port.
+      // Upstream's `bindAddress` is the node's address, not an address to listen on.
       bindAddress: '',
     },
   }),
@@ -56,7 +56,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     const informers = createInformers();
     const deps = { informers, createInformers, nodeName: flags['hostname-override'], clock, log };
 
-    // 3. Make the parts that follow Services and EndpointSlices.
+    // 3. Create the parts that watch Services and EndpointSlices.
     const isHealthy = (): boolean => proxies.every((proxy) => proxy.isHealthy);
     const health = new HealthServer({ log, isHealthy });
     onStop(() => health.close());

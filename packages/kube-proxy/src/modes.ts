@@ -25,7 +25,7 @@ interface ModeDeps {
   readonly log: Logger;
 }
 
-/** The requested mode, or else the best one that the kernel and the tools of this machine support. IPVS has to be asked for. */
+/** The requested mode, or else the best one that this machine's kernel and tools support. IPVS is never chosen automatically. */
 export async function chooseMode(
   flags: Pick<ProxyFlags, 'proxy-mode' | 'ipvs-scheduler' | 'node-ip'>,
   settings: ProxySettings,
@@ -34,7 +34,7 @@ export async function chooseMode(
   const { 'proxy-mode': wish, 'ipvs-scheduler': scheduler } = flags;
   const { family = 'IPv4' } = settings;
   if (wish !== '' && !PROXY_MODES.includes(wish))
-    throw new UsageError(`--proxy-mode=${wish} is not served`, `one of ${PROXY_MODES.join(', ')}`);
+    throw new UsageError(`--proxy-mode=${wish} is not supported`, `one of ${PROXY_MODES.join(', ')}`);
   if (wish === 'ipvs' && !IPVS_SCHEDULERS.includes(scheduler))
     throw new UsageError(
       `--ipvs-scheduler=${scheduler} is not known`,

@@ -6,7 +6,7 @@ import type { Namespace, NetworkPolicy, Pod } from '@kubelab/api';
 import { compilePolicies, POLICY_TABLE } from './core/network-policy.ts';
 import { fullScript } from './core/ruleset.ts';
 
-/** A node with a bridge and two pods, and a machine outside of it, all in network namespaces of this test's own. */
+/** A node with a bridge and two pods, plus an external machine, all in dedicated network namespaces. */
 const PREFIX = `klpol${process.pid}`;
 const PLACES = { web: '10.244.0.2', api: '10.244.0.3', far: '198.51.100.2' };
 const NODE_IP = '198.51.100.1';
@@ -112,7 +112,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     for (const place of [...Object.keys(PLACES), 'node']) ip('netns', 'delete', `${PREFIX}-${place}`);
   });
 
-  test('POLICY-3 a selected pod is reached by whom a policy names, on its own node too, and is answered itself', () => {
+  test('POLICY-3 a selected pod accepts the peers that a policy allows, even on the same node, and gets replies to its own connections', () => {
     assert.equal(reaches('api', 'web'), 'yes');
     apply({
       podSelector: { matchLabels: { app: 'web' } },
@@ -126,7 +126,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     assert.equal(reaches('web', 'far'), 'yes');
   });
 
-  test('the ingress controller of the pod’s own node needs a rule too, and the kubelet none', () => {
+  test('the ingress controller on the pod’s own node needs a rule too, but the kubelet does not', () => {
     const fromNode = (...source: string[]) =>
       within('node', [process.execPath, '-e', CLIENT, PLACES.web, '80', ...source]);
     apply({ podSelector: {}, policyTypes: ['Ingress', 'Egress'] });
@@ -139,7 +139,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     assert.deepEqual([fromNode(NODE_IP), reaches('api', 'web')], ['yes', 'no']);
   });
 
-  test('a connection needs the consent of both ends, and blocks have exceptions', () => {
+  test('a connection must be allowed at both ends, and ipBlock exceptions apply', () => {
     apply(
       {
         podSelector: { matchLabels: { app: 'api' } },

@@ -23,10 +23,10 @@ function unavailable(): string | false {
   }
 }
 
-suite('balancer addresses of a node', { skip: unavailable() }, () => {
+suite('load balancer addresses of a node', { skip: unavailable() }, () => {
   after(() => execFileSync('ip', ['netns', 'delete', NAMESPACE]));
 
-  test('come and go, and leave the interface its hardware address', () => {
+  test("are added and removed without changing the interface's hardware address", () => {
     const set = (...words: string[]) => execFileSync('ip', ['-n', NAMESPACE, ...words], { encoding: 'utf8' });
     // The machine has an interface of the same name, just as every machine and node has an eth0.
     set('link', 'add', 'lo0', 'type', 'veth', 'peer', 'name', 'far');

@@ -7,7 +7,10 @@ import { runTool } from './tools.ts';
 /** Labels the proxy's addresses on the interface, so that other addresses are not changed and a new process finds them. */
 const LABEL = 'lb';
 
-/** IPv6 addresses have no labels. Ours are the only ones of /128, and deprecated: the node never speaks from them by itself. */
+/**
+ * IPv6 addresses have no labels, so ours are recognized as the only /128s. They are deprecated, so the node never uses them as a
+ * source.
+ */
 const IPV6_BITS = 128;
 
 interface Link {

@@ -3,7 +3,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { after, suite, test } from 'node:test';
 
-/** Tests the modes for kernels without nftables, each in a network namespace of its own with real rules and sockets. */
+/** Tests the modes for kernels without nftables, each in its own network namespace with real rules and sockets. */
 const PODS = ['10.244.0.2', '10.244.0.3'];
 const PORTS = [
   {
@@ -71,7 +71,7 @@ suite('Services without nftables', { skip: unavailable() }, () => {
   });
 
   for (const mode of ['iptables', 'userspace']) {
-    test(`${mode}: a Service answers from all endpoints, follows their change, and refuses without one`, async () => {
+    test(`${mode}: a Service uses all endpoints, tracks changes to them, and refuses connections if there are none`, async () => {
       const name = `kubelab-${mode}-test-${process.pid}`;
       execFileSync('ip', ['netns', 'add', name]);
       namespaces.push(name);

@@ -23,7 +23,7 @@ export interface PoliciesDeps extends NodeDeps {
  */
 export class Policies {
   readonly #deps: PoliciesDeps;
-  /** Each family has a table of its own. */
+  /** Each family has its own table. */
   readonly #keepers: readonly TableKeeper<RuleSet>[];
   readonly #policies: InformerFactory;
   #watching: { readonly informers: InformerFactory; readonly stop: AbortController } | undefined;
@@ -87,7 +87,7 @@ export class Policies {
     this.#watching = { informers, stop };
     if (!this.#deps.seesBridge)
       this.#deps.log.warn(
-        'policies do not reach traffic between pods of this node: br_netfilter is not loaded',
+        'policies do not apply to traffic between pods on this node: br_netfilter is not loaded',
       );
     const changed = () => this.#changed();
     for (const informer of [informers.of(Pod), informers.of(Namespace)]) {

@@ -59,7 +59,7 @@ const slice = (addresses: readonly string[]) => ({
 });
 
 suite('proxy', () => {
-  test('changes that come together are one transaction, and a change without effect is none', async () => {
+  test('simultaneous changes are batched into one transaction, and a change without effect causes none', async () => {
     const { clock, client, scripts, stop } = await setUp();
     assert.equal(scripts.length, 1);
     await client.create(Service, service);
@@ -78,7 +78,7 @@ suite('proxy', () => {
     stop.abort();
   });
 
-  test('the writes that have changed the rules of a Service are reported together, until a server refuses that', async () => {
+  test("the writes that changed a Service's rules are reported in a batch, until the API server rejects a report", async () => {
     const { clock, client, reports, stop } = await setUp();
     const ref = { namespace: 'default', name: 'web' };
     const made = [
@@ -108,7 +108,7 @@ suite('proxy', () => {
     stop.abort();
   });
 
-  test('PROXY-3 after a failed transaction the whole table is written anew', async () => {
+  test('PROXY-3 after a failed transaction the whole table is rewritten', async () => {
     const { clock, client, scripts, failures, stop } = await setUp();
     await client.create(Service, service);
     await clock.advance(50);

@@ -11,7 +11,7 @@ import { TableKeeper } from './table-keeper.ts';
 export interface ProxyMode<Rules = unknown> {
   /** The mode's name for `--proxy-mode`. */
   readonly name: string;
-  /** How often the rules are applied although nothing has changed. Absent means never. */
+  /** The interval of periodic syncs without a change; undefined for none. */
   readonly syncPeriodMs?: number;
   compile(ports: readonly ServicePort[]): Rules;
   apply(before: Rules | undefined, after: Rules): Promise<void>;
@@ -26,7 +26,7 @@ export interface ProxyDeps extends NodeDeps {
   /** Called with the current health-check node ports. */
   onHealth?(checks: readonly HealthCheck[]): void;
   readonly reports?: RuleReports | undefined;
-  /** Called when the rules of UDP ports have changed, to end the flows that lead elsewhere. */
+  /** Called when the rules of UDP ports have changed, to delete stale flows. */
   forgetUdp(endpoints: UdpEndpoints): Promise<void>;
 }
 
@@ -85,7 +85,7 @@ export class Proxy {
     }
   }
 
-  /** To be called when the caches are filled, because rules from an incomplete cache would cut connections. */
+  /** Call this once the caches have synced, because rules from an incomplete cache would break connections. */
   start(): Promise<void> {
     return this.#keeper.sync();
   }

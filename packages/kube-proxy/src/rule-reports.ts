@@ -6,7 +6,7 @@ import type { Clock, Timer } from '@kubelab/component-base';
 import type { ServicePort } from './core/services.ts';
 
 const GATHER_MS = 500;
-/** Upstream's API server has no such path. */
+/** How long reports pause after a rejection. Upstream's API server does not have this endpoint. */
 const REFUSED_PAUSE_MS = 600_000;
 
 /** Tells the API server which writes have changed the rules of a Service, for `kubelab trace`. A report that fails is dropped. */
@@ -26,7 +26,7 @@ export class RuleReports {
     this.#node = node;
   }
 
-  /** To be called by the handler of an informer. */
+  /** Must be called from an informer's event handler. */
   changed(service: string): void {
     const causes = currentCauses();
     if (causes.length === 0 || this.#clock.monotonic() < this.#pausedUntilMs) return;

@@ -7,7 +7,7 @@ import { type Logger, realClock, seededRandom, silentLogger } from '@kubelab/com
 import { eventually } from '@kubelab/component-base/testing';
 import { watchSctp } from './sctp.ts';
 
-test('a kernel without SCTP is told of once, when there is a Service that needs it', async (t) => {
+test('missing kernel support for SCTP is logged once, when a Service needs it', async (t) => {
   const client = new FakeKubeClient({ clock: realClock });
   const informers = createInformerFactory(client, {
     clock: realClock,

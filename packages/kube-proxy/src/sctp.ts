@@ -24,11 +24,11 @@ export function watchSctp(
   informers.of(Service).addHandler({ onAdd: look, onUpdate: (_old, service) => look(service) });
 }
 
-/** Pods need sockets of the protocol, and the rules need to follow its connections. */
+/** Pods need SCTP sockets, and the rules need SCTP connection tracking. */
 async function sctpProblem(): Promise<string | undefined> {
   const canFollow = existsSync('/proc/sys/net/netfilter/nf_conntrack_sctp_timeout_established');
   if (!canFollow) return 'the kernel does not track SCTP connections (CONFIG_NF_CT_PROTO_SCTP)';
-  // The kernel loads the module with the first socket, where there is one.
+  // The module may only be loaded on first use, so try to load it now.
   await runTool('modprobe', ['sctp']).catch(() => undefined);
   const protocols = await readFile('/proc/net/protocols', 'utf8').catch(() => 'SCTP');
   return protocols.includes('SCTP') ? undefined : 'the kernel has no module for SCTP (CONFIG_IP_SCTP)';

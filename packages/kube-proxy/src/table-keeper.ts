@@ -10,7 +10,7 @@ export interface TableKeeperOptions<Rules> {
   readonly table: string;
   readonly clock: Clock;
   readonly log: Logger;
-  /** How often the rules are applied although nothing has changed. Absent means never. */
+  /** The interval of periodic syncs without a change; undefined for none. */
   readonly syncPeriodMs?: number | undefined;
   /** Called after the rules were applied. */
   onApplied?(): Promise<void>;
@@ -71,10 +71,10 @@ export class TableKeeper<Rules> {
       await this.#options.apply(this.#applied, rules);
       this.#applied = rules;
       await this.#options.onApplied?.();
-      log.debug('rules in place', { table });
+      log.debug('rules applied', { table });
     } catch (error) {
       this.#applied = undefined;
-      log.error('rules could not be applied', { table, err: errorMessage(error) });
+      log.error('failed to apply rules', { table, err: errorMessage(error) });
       this.#schedule(RETRY_MS);
     }
   }

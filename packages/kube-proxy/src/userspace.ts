@@ -63,7 +63,7 @@ export class UserspaceProxy {
         await runTool('ip', [...words, 'delete', `${address}/${place.bits}`, 'dev', 'lo']);
   }
 
-  /** Takes no more connections. Those that are open go on until they end. */
+  /** Stops accepting connections. Open connections continue until they close. */
   stop(): void {
     for (const listener of this.#listeners.values()) listener.close();
     this.#listeners.clear();
@@ -83,7 +83,7 @@ export class UserspaceProxy {
     const first = stay !== undefined && stay.untilMs > now ? order.find(isKnown) : undefined;
     const target = first ?? order[0];
     if (target !== undefined) {
-      // The entry is deleted and added again, so that the client that was silent for longest is the first one.
+      // Delete and re-add the entry to keep the map in least-recently-used order.
       this.#stays.delete(key);
       this.#stays.set(key, { target, untilMs: now + affinitySeconds * 1000 });
       if (this.#stays.size > CLIENTS_MAX) this.#stays.delete(this.#stays.keys().next().value ?? '');
@@ -171,7 +171,7 @@ export class UserspaceProxy {
 
   #failed({ id }: Relay, error: Error): void {
     this.#listeners.delete(id);
-    this.#log.warn('a port of a Service cannot be served', { port: id, err: errorMessage(error) });
+    this.#log.warn('failed to listen on Service port', { port: id, err: errorMessage(error) });
   }
 }
 

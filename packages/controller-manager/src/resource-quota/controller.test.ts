@@ -11,7 +11,7 @@ const pod = (name: string, memory: string) => ({
   spec: asking(memory),
 });
 
-test('RQ-1 a quota says what is used, and less when pods end or objects go', async (t) => {
+test('RQ-1 a quota reports its usage, which drops when pods terminate or objects are deleted', async (t) => {
   const signal = new AbortController();
   const { client, pass, stop } = await startHarness(
     (deps) => [resourceQuotaController(deps, signal.signal)],
@@ -41,7 +41,7 @@ test('RQ-1 a quota says what is used, and less when pods end or objects go', asy
   assert.deepEqual(used(), { pods: '1', 'requests.memory': '1Gi', 'count/configmaps': '0' });
 });
 
-test('a pod that was admitted before a new quota had its status, and stored after the count, is counted soon', async (t) => {
+test('a pod that is admitted before a new quota has a status, and stored after the first count, is counted by a recount', async (t) => {
   const signal = new AbortController();
   const { client, pass, stop } = await startHarness((deps) => [resourceQuotaController(deps, signal.signal)]);
   t.after(() => {

@@ -29,7 +29,7 @@ import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client'
 import { discover, objectsOf } from '../shared/discovery.ts';
 import { UsageMonitors } from './monitors.ts';
 
-/** Many deletions often come together, and are counted once. */
+/** Deletions often come in bursts, so wait this long and recount once. */
 const COLLECT_MS = 200;
 const RESYNC_MS = 300_000;
 /** How soon a quota notices that a resource which it counts has become available. */
@@ -43,7 +43,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
   const pods = informers.of(Pod);
   let countAgain: (namespace: string) => void = () => undefined;
   let countAllAgain: () => void = () => undefined;
-  /** Changes whenever the object counts differently for one of the quotas in its namespace. */
+  /** A fingerprint of the object's usage and scopes for the quotas in its namespace. A change triggers a recount. */
   const footprint = (type: NamedResource, object: DeepReadonly<KubeObject>): string => {
     const relevant = quotas.byNamespace(object.metadata.namespace ?? '');
     if (relevant.length === 0) return '';
@@ -83,7 +83,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
     async reconcile(key) {
       const { namespace, name } = splitKey(key);
       if (quotas.get(key) === undefined) return done;
-      // RQ-1: the quota has to be read before the objects that it counts. Upstream's role allows a list, but no get.
+      // RQ-1: the quota has to be read before the objects that it counts. Upstream's role allows list, but not get.
       const { items } = await client.list(ResourceQuota, {
         namespace,
         fieldSelector: `metadata.name=${name}`,
@@ -107,7 +107,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
           unknown.push(...quotaNamesOf(type, names));
         }
       }
-      // A resource that cannot be listed keeps its last count, and does not hold up the others.
+      // A resource that cannot be listed keeps its last count, and does not block the others.
       const known = names.filter((each) => !unknown.includes(each));
       const status = {
         hard,

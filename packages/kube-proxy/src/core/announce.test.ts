@@ -10,8 +10,8 @@ const node = (name: string, ready = true) =>
   }) as unknown as Node;
 const addresses = Array.from({ length: 40 }, (_, i) => ({ address: `10.89.1.${200 + i}` }));
 
-suite('balancer addresses', () => {
-  test('ANNOUNCE-1 exactly one Ready node answers for an address, and a death moves only its own', () => {
+suite('load balancer addresses', () => {
+  test("ANNOUNCE-1 exactly one Ready node announces an address, and a node failure moves only that node's addresses", () => {
     const names = ['a', 'b', 'c'];
     const owners = (nodes: readonly Node[]) =>
       new Map(names.flatMap((name) => announcedBy(name, addresses, nodes).map((address) => [address, name])));
@@ -23,7 +23,7 @@ suite('balancer addresses', () => {
     for (const [address, owner] of before) if (owner !== 'b') assert.equal(after.get(address), owner);
   });
 
-  test('with externalTrafficPolicy Local a node with an endpoint answers', () => {
+  test('with externalTrafficPolicy Local, a node with an endpoint announces the address', () => {
     const service = {
       metadata: { name: 'web', namespace: 'default' },
       spec: { type: 'LoadBalancer', externalTrafficPolicy: 'Local' },

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { isConditionTrue, type Node, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 
-/** A load balancer's address. If only nodes with an endpoint may announce it, they are listed. */
+/** The address of a load balancer. */
 export interface BalancerAddress {
   readonly address: string;
-  /** Absent means any node. */
+  /** The nodes that may announce the address; undefined means any node. */
   readonly nodes?: ReadonlySet<string> | undefined;
 }
 

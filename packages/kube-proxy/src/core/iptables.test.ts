@@ -26,8 +26,8 @@ function port(byte: number, ends: readonly number[], more: Partial<ServicePort> 
 }
 
 /**
- * A model of the kernel's state after a script, with the kernel's checks: a chain must exist when a rule names it, and be empty when it is
- * deleted.
+ * Models the kernel's state after a script, with the kernel's checks: a chain must exist when a rule refers to it, and be empty when
+ * it is deleted.
  */
 function restore(before: IptablesRules, script: string): IptablesRules {
   const tables = { nat: new Map(before.nat), filter: new Map(before.filter) };
@@ -72,7 +72,7 @@ suite('iptables', () => {
       ),
     );
 
-  test('a script leads from any state to any other, and twice the same state needs none', () => {
+  test('a script transforms any state into any other, and is empty if they are equal', () => {
     fc.assert(
       fc.property(state, state, (before, after) => {
         const empty = { nat: new Map(), filter: new Map() };
@@ -83,7 +83,7 @@ suite('iptables', () => {
     );
   });
 
-  test('endpoints share new clients evenly, and known ones stay with theirs', () => {
+  test('new clients are spread evenly over the endpoints, and session affinity keeps known clients on theirs', () => {
     const rules = compileIptables([port(7, [2, 3, 4], { affinitySeconds: 60 })], settings).nat;
     const chain = [...rules.keys()].find((name) => name.startsWith('KUBE-SVC-')) ?? '';
     const shares = (rules.get(chain) ?? []).map((rule) => /--probability (\S+)/.exec(rule)?.[1]?.slice(0, 6));
@@ -91,7 +91,7 @@ suite('iptables', () => {
     assert.equal((rules.get(chain) ?? []).filter((rule) => rule.includes('--rcheck --seconds 60')).length, 3);
   });
 
-  test('a Service without endpoints is refused', () => {
+  test('connections to a Service without endpoints are refused', () => {
     const { nat, filter } = compileIptables([port(7, [])], settings);
     assert.ok(
       filter
@@ -101,7 +101,7 @@ suite('iptables', () => {
     assert.ok(!nat.get('KUBE-SERVICES')?.some((rule) => rule.includes('10.96.0.7')));
   });
 
-  test('chains of an earlier process are known by their names, those of others are left alone', () => {
+  test("chains from an earlier process are recognized by name, and other programs' chains are left alone", () => {
     const saved =
       '*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n*nat\n:DOCKER - [0:0]\n:KUBE-SVC-1 - [0:0]\n:KUBE-SEP-2 - [0:0]\nCOMMIT\n';
     const found = ownChains(saved);
@@ -109,7 +109,7 @@ suite('iptables', () => {
   });
 });
 
-test('without packet rules the node takes the addresses of Services, and every address for node ports', () => {
+test('in userspace mode the node binds the Service addresses, and node ports listen on all addresses', () => {
   const { relays, addresses } = compileRelays([
     port(7, [2], { nodePort: 30_080, externalAddresses: ['192.0.2.9'] }),
     port(8, [3], { protocol: 'sctp' }),

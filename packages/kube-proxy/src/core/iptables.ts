@@ -162,7 +162,7 @@ export function restoreScript(before: IptablesRules | undefined, after: Iptables
   return sections.join('');
 }
 
-/** The script that deletes these chains of Services, and the chains that are always there. */
+/** The script that deletes these per-Service chains and the proxy's base chains. */
 export function removeChainsScript({ nat }: IptablesRules, settings: ProxySettings): string {
   const always = compileIptables([], settings);
   const all = { nat: new Map([...always.nat, ...nat]), filter: always.filter };

@@ -5,8 +5,8 @@ import { type RuleSet, setOfKeys } from './ruleset.ts';
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
 
 /**
- * IPVS only chooses the endpoint. These nftables rules do the rest, for which upstream has iptables and ipsets: they masquerade, keep
- * clients out, and refuse what no virtual server takes. Their number does not grow with the Services, apart from source ranges.
+ * IPVS only chooses the endpoint. These nftables rules do the rest, for which upstream uses iptables and ipsets: they masquerade,
+ * enforce source ranges, and refuse connections that match no virtual server. Apart from source ranges, their number is constant.
  */
 export function compileIpvsRules(
   servers: readonly VirtualServer[],
@@ -37,7 +37,8 @@ export function compileIpvsRules(
     `${destination} @masqueraded ${MASQUERADE}`,
     ...(bridgeBypass ? [`${ip} saddr ${clusterCidr} ${destination} @virtual-servers ${MASQUERADE}`] : []),
   ];
-  // The node calls a Service from the Service's own address. That tells nothing about the client, and no reply would come back to it.
+  // The node's own connections use the Service's address as their source, so source ranges are checked against the node's addresses,
+  // and the connections are masqueraded so that replies come back.
   const output = [
     'type nat hook output priority -100;',
     ...guarded

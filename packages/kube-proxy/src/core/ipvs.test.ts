@@ -45,7 +45,7 @@ function script(listing: string, ports: readonly ServicePort[], own = settings):
 }
 
 suite('virtual servers', () => {
-  test('a new Service is added with its endpoints, and one that the kernel has needs no line', () => {
+  test('a new Service is added with its endpoints, and one that the kernel already has is not touched', () => {
     assert.deepEqual(script('', [port({}, [here])]), [
       '--add-service --tcp-service 10.96.0.7:80 --scheduler rr',
       '--add-server --tcp-service 10.96.0.7:80 --real-server 10.244.0.2:8080 --masquerading --weight 1',
@@ -53,7 +53,7 @@ suite('virtual servers', () => {
     assert.deepEqual(script(`TCP  10.96.0.7:80 rr\n${BOTH}`, [port()]), []);
   });
 
-  test('every address of a port has one, with the endpoints of its traffic policy', () => {
+  test('every address of a port gets a virtual server, with the endpoints of its traffic policy', () => {
     const targetsOf = (more: Partial<ServicePort>) => {
       const servers = virtualServers(
         [port({ externalAddresses: ['192.0.2.7'], nodePort: 30_080, ...more })],
@@ -84,7 +84,7 @@ suite('virtual servers', () => {
     ]);
   });
 
-  test('IPVS-1 an endpoint that is gone drains while it has TCP connections, and may come back', () => {
+  test('IPVS-1 a removed endpoint drains while it has TCP connections, and can be added back', () => {
     const web = '--tcp-service 10.96.0.7:80 --real-server 10.244.0.2:8080';
     const change = (weight: number, active: number, inactive: number, targets = [here].slice(1)) =>
       script(`TCP  10.96.0.7:80 rr\n${real('10.244.0.2:8080', weight, active, inactive)}`, [
@@ -100,14 +100,14 @@ suite('virtual servers', () => {
     );
   });
 
-  test('stale servers are removed, each by the proxy of its family, in any spelling of an address', () => {
+  test("each family's proxy removes its stale servers, whatever the notation of the address", () => {
     const listing = `TCP  10.96.0.9:80 rr\n${BOTH}TCP  [fd00::7]:80 rr\n${real('[fd00:1::2]:8080')}FWM  1 rr\n${BOTH}`;
     assert.deepEqual(script(listing, []), ['--delete-service --tcp-service 10.96.0.9:80']);
     const six = port({ addresses: ['fd00::7'] }, [{ address: 'FD00:1:0::2', port: 8080 }]);
     assert.deepEqual(script(listing, [six], { ...settings, family: 'IPv6' }), []);
   });
 
-  test("IPVS-2 the node takes the Services' addresses, but none of its neighbours", () => {
+  test('IPVS-2 the node binds the Service addresses, but no externalIPs from its own network', () => {
     const externalAddresses = ['192.0.2.7', '10.89.1.101', '10.89.1.102', '10.89.1.201'];
     const web = port({
       externalAddresses,
@@ -119,11 +119,11 @@ suite('virtual servers', () => {
   });
 });
 
-suite('the rules beside IPVS', () => {
+suite('the nftables rules for IPVS mode', () => {
   const rulesOf = (more: Partial<ServicePort>) =>
     compileIpvsRules([...virtualServers([port(more)], settings).values()], new Set(), settings);
 
-  test('a node port masquerades, unless its policy is Local: then it needs an endpoint on the node', () => {
+  test('a node port masquerades, except with policy Local, which needs an endpoint on the node', () => {
     const setsOf = (more: Partial<ServicePort>) => {
       const { maps } = rulesOf({ nodePort: 30_080, ...more });
       return ['masqueraded', 'no-local-endpoints'].filter((name) =>
@@ -135,7 +135,7 @@ suite('the rules beside IPVS', () => {
     assert.deepEqual(setsOf({ keepsSource: true, external: [] }), ['no-local-endpoints']);
   });
 
-  test('source ranges keep other clients out, and the node unless its address is in one', () => {
+  test('source ranges block other clients, and the node itself unless its address is in range', () => {
     const dropsOf = (range: string) => {
       const addresses = ['10.89.1.201'];
       const { chains } = rulesOf({

@@ -11,7 +11,7 @@ import type { ServicePort, Target } from './services.ts';
 
 export interface IpvsSettings extends ProxySettings {
   readonly scheduler: string;
-  /** The node's addresses of this family with the lengths of their networks, such as `10.89.1.101/24`. Node ports are open on these. */
+  /** The node's addresses of this family with their prefix lengths, such as `10.89.1.101/24`. Node ports are open on these. */
   readonly nodeNetworks: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export interface VirtualServer {
   readonly service: ServicePort;
 }
 
-/** One virtual server for each address of each port, by its name for `ipvsadm`. Of two with the same name, the last one counts. */
+/** One virtual server for each address of each port, keyed by its `ipvsadm` name. If two have the same name, the last one wins. */
 export function virtualServers(
   ports: readonly ServicePort[],
   { nodeNetworks }: IpvsSettings,
@@ -39,7 +39,7 @@ export function virtualServers(
         targets,
         service,
       });
-    // A virtual server has the same real servers for all clients. On a node without an endpoint of its own, pods still reach the others.
+    // A virtual server has the same real servers for all clients. If the node has no local endpoint, use all so that pods can connect.
     const external = service.external.length > 0 ? service.external : service.everywhere;
     for (const address of service.addresses) add('cluster-ip', address, service.port, service.internal);
     for (const address of service.externalAddresses) add('external', address, service.port, external);
@@ -50,8 +50,8 @@ export function virtualServers(
 }
 
 /**
- * IPVS only sees packets for the node itself, so the node takes the addresses of the virtual servers.
- * IPVS-2: it takes no `externalIPs` of its own network, because these belong to a neighbour, which it could no longer reach.
+ * IPVS only sees packets addressed to the node itself, so the node binds the addresses of the virtual servers. IPVS-2: it does not
+ * bind `externalIPs` from its own network, because they belong to a neighbour that it could then no longer reach.
  */
 export function boundAddresses(
   servers: Iterable<VirtualServer>,
@@ -76,7 +76,7 @@ export function addressOf(network: string): string {
 
 /** A virtual server as the kernel has it. */
 export interface ListedServer {
-  /** Its scheduler and affinity, as words for `ipvsadm`. */
+  /** Its scheduler and affinity, as `ipvsadm` arguments. */
   readonly options: string;
   readonly realServers: Map<string, { readonly weight: number; readonly connections: number }>;
 }
@@ -102,8 +102,8 @@ export function listedServers(listing: string, family: IpFamily): Map<string, Li
 }
 
 /**
- * The script for `ipvsadm --restore` that leads from the kernel's virtual servers to the wanted ones.
- * IPVS-1: an endpoint that is gone gets no new connections, and keeps those of TCP until they end.
+ * The `ipvsadm --restore` script that turns the kernel's virtual servers into the wanted ones. IPVS-1: a removed endpoint gets no
+ * new connections, but keeps its TCP connections until they close.
  */
 export function ipvsScript(
   listed: ReadonlyMap<string, ListedServer>,
@@ -127,7 +127,7 @@ export function ipvsScript(
     }
     for (const [real, { weight, connections }] of old?.realServers ?? []) {
       if (reals.has(real)) continue;
-      // Deleting a real server cuts its connections. That is what makes a UDP client move on.
+      // Deleting a real server drops its connections, which makes UDP clients move to another endpoint.
       if (service.protocol !== 'tcp' || connections === 0)
         lines.push(`--delete-server ${name} --real-server ${real}`);
       else if (weight !== 0) weigh('edit', real, 0);

@@ -35,7 +35,7 @@ const elements = (rules: ReturnType<typeof compile>, set: string) => [
 ];
 
 suite('network policies', () => {
-  test('POLICY-1 only pods of this node that a policy selects have rules, and none without a policy', () => {
+  test('POLICY-1 only local pods that a policy selects have rules, and there are no rules without a policy', () => {
     assert.ok(isEmpty(compile()));
     assert.ok(isEmpty(compile(policy({ podSelector: { matchLabels: { app: 'nobody' } } }))));
     const rules = compile(policy({ podSelector: { matchLabels: { app: 'web' } } }));
@@ -43,7 +43,7 @@ suite('network policies', () => {
     assert.deepEqual(elements(rules, 'egress-pods'), []);
   });
 
-  test('POLICY-2 each peer is allowed with each port, blocks have their exceptions, names stand for numbers', () => {
+  test('POLICY-2 every peer is allowed on every port, ipBlock exceptions apply, and named ports are resolved', () => {
     const rules = compile(
       policy({
         podSelector: {},
@@ -71,7 +71,7 @@ suite('network policies', () => {
     assert.ok(elements(rules, 'named-tcp-http').includes('10.244.0.2 . 8080'));
   });
 
-  test('cluster DNS is a peer by the labels that it has everywhere', () => {
+  test('cluster DNS can be selected as a peer by its usual labels', () => {
     const peer = { podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } }, namespaceSelector: {} };
     const all = [...namespaces, { metadata: { name: 'kube-system' } } as unknown as Namespace];
     const rules = compilePolicies({

@@ -17,17 +17,17 @@ export interface PolicyInput {
   readonly policies: readonly DeepReadonly<NetworkPolicy>[];
   readonly pods: readonly DeepReadonly<Pod>[];
   readonly namespaces: readonly DeepReadonly<Namespace>[];
-  /** Rules are made for the pods of this node. All other pods are only peers. */
+  /** Rules are generated for the pods on this node. All other pods are only peers. */
   readonly nodeName: string;
-  /** The addresses of cluster DNS. It runs on the nodes, and is treated as the pods that users' policies select for it. */
+  /** The addresses of cluster DNS. It runs on the nodes, but policies treat it as the usual `kube-dns` pods. */
   readonly dnsAddresses: readonly string[];
   /** The IP family of the rules. Absent means IPv4. */
   readonly family?: IpFamily | undefined;
-  /** Whether IPVS balances the Services, whose packets then take another way through the kernel. */
+  /** Whether Services use IPVS, whose packets take a different path through the kernel. */
   readonly hasIpvs?: boolean | undefined;
 }
 
-/** The labels of CoreDNS' pods in every cluster, which policies select. */
+/** The standard labels of CoreDNS pods, which policies select. */
 const DNS_LABELS = { 'k8s-app': 'kube-dns' };
 /** The ingress controller runs on the nodes too, with the same addresses. */
 const INGRESS_LABELS = { 'k8s-app': 'kubelab-ingress' };
@@ -49,7 +49,7 @@ interface Endpoint {
  * Invariants
  *   POLICY-1  a pod that no policy selects for a direction has no rule for it
  *   POLICY-2  a connection is allowed if at least one policy allows it
- *   POLICY-3  answers to an allowed connection pass, and a pod always reaches itself
+ *   POLICY-3  replies on an allowed connection pass, and a pod can always reach itself
  */
 export function compilePolicies(input: PolicyInput): RuleSet {
   const compiler = new PolicyCompiler(input);
@@ -130,7 +130,7 @@ class PolicyCompiler {
     this.#sets.set('dns-servers', setOfKeys(this.#type, this.#dnsAddresses));
     const ip = this.#ip;
     const known = ['ct state established,related accept', `${ip} saddr . ${ip} daddr @itself accept`];
-    // By these messages neighbours find one another at all, as ARP does it for IPv4.
+    // Always allow neighbour discovery, the IPv6 equivalent of ARP.
     if (this.#family === 'IPv6')
       known.push(
         'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept',
@@ -147,22 +147,22 @@ class PolicyCompiler {
       ...known,
       `${ip} daddr vmap @ingress-pods`,
     ]);
-    // A pod may always connect to its own node. Cluster DNS on the node is an exception, because it stands for pods elsewhere.
+    // A pod may always connect to its own node. Cluster DNS on the node is an exception, because policies treat it as pods.
     this.#chains.set('to-dns', [
-      // IPVS puts the endpoint's address into a packet at priority 99.
+      // IPVS rewrites the destination at priority 99, so this chain must run after that.
       `type filter hook input priority ${hasIpvs ? 110 : -20};`,
       ...known,
       `${ip} daddr @dns-servers meta l4proto { tcp, udp } th dport 53 ${ip} saddr vmap @egress-pods`,
     ]);
-    // A node may always connect to its own pods, which it does from the address of their bridge, or through a Service. The ingress
-    // controller calls from the node's address, and is judged as those of the other nodes are.
+    // A node may always connect to its own pods, which it does from the bridge's address or through a Service. The ingress controller
+    // connects from the node's address, so policies apply to it as they do to the ingress controllers of other nodes.
     this.#chains.set('from-ingress', [
       'type filter hook output priority -10;',
       ...known,
       'ct status dnat accept',
       `${ip} saddr @dns-servers ${ip} daddr vmap @ingress-pods`,
     ]);
-    // IPVS sends a packet on as if it were the node's own, so the hook "forward" never sees it.
+    // IPVS re-sends packets as if they were locally generated, so the "forward" hook never sees them.
     if (hasIpvs) {
       const output = ['type filter hook output priority -20;', ...known, 'fib saddr type local accept'];
       this.#chains.set('from-pods-by-ipvs', [...output, `${ip} saddr vmap @egress-pods`]);
@@ -251,7 +251,7 @@ function directionsOf({ spec }: DeepReadonly<NetworkPolicy>): Direction[] {
   );
 }
 
-/** Pods in the node's own network share its address, so policies do not apply to them. */
+/** Policies do not apply to `hostNetwork` pods, which share the node's address. */
 function endpointOf(pod: DeepReadonly<Pod>, nodeName: string, family: IpFamily): Endpoint[] {
   const { podIP = '', podIPs = [{ ip: podIP }] } = pod.status ?? {};
   const address = podIPs.find(({ ip }) => ip !== '' && ipFamilyOf(ip) === family)?.ip;

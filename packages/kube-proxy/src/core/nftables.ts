@@ -3,18 +3,18 @@ import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
 import type { MapSpec, RuleSet } from './ruleset.ts';
 import { distinctTargets, type ServicePort, type Target } from './services.ts';
 
-/** Upstream's name of its table. */
+/** The same table name as upstream. */
 export const TABLE = 'ip kube-proxy';
 export const TABLES = { IPv4: TABLE, IPv6: 'ip6 kube-proxy' } as const;
 
 export interface ProxySettings {
-  /** Absent: IPv4. The ranges are of this family. */
+  /** The family of the CIDRs; IPv4 by default. */
   readonly family?: IpFamily | undefined;
   readonly clusterCidr: string;
   readonly serviceCidr: string;
   /**
-   * Frames between two pods of this node pass the bridge without nftables (no br_netfilter). Replies would not be translated back, so these
-   * connections are masqueraded.
+   * True if traffic between two pods on this node crosses the bridge without passing nftables (no br_netfilter). Replies would not
+   * be translated back, so these connections are masqueraded.
    */
   readonly bridgeBypass: boolean;
 }
@@ -23,7 +23,7 @@ export interface ProxySettings {
 const MARK = '0x4000';
 export const MASQUERADE = `meta mark set meta mark or ${MARK}`;
 
-/** The names of an address family in the rules. */
+/** The nftables keywords for an address family. */
 export function wordsOf({ family }: Pick<ProxySettings, 'family'>) {
   return family === 'IPv6' ? { ip: 'ip6', type: 'ipv6_addr' } : { ip: 'ip', type: 'ipv4_addr' };
 }
@@ -39,10 +39,7 @@ export interface PortRules {
   readonly endpoints: readonly string[];
 }
 
-/**
- * Compiles Services to nftables: two maps lead from an address or a node port to a chain for each Service port, which leads to a chain for
- * each endpoint.
- */
+/** Compiles Services to nftables. Two maps dispatch an address or a node port to the chain of its Service port, which picks an endpoint. */
 export function compileRules(ports: readonly ServicePort[], settings: ProxySettings): RuleSet {
   const chains = new Map<string, readonly string[]>(baseChains(settings));
   const sets = new Map<string, string>();
@@ -150,7 +147,7 @@ export function postrouting(settings: ProxySettings): string[] {
   const { ip } = wordsOf(settings);
   return [
     'type nat hook postrouting priority 100;',
-    // Packets of a pod that a Service leads back to the pod itself would be dropped, because they come from its own address.
+    // Masquerade hairpin traffic: a pod that reaches itself through a Service would drop packets from its own address.
     `${ip} saddr . ${ip} daddr @itself masquerade fully-random`,
     `meta mark and ${MARK} == 0 return`,
     `meta mark set meta mark and 0xffffbfff`,
@@ -158,7 +155,7 @@ export function postrouting(settings: ProxySettings): string[] {
   ];
 }
 
-/** These show every new connection to the chain `refuse`. */
+/** Base chains that send every new connection through the `refuse` chain. */
 export const filterChains: readonly [string, string[]][] = [
   ['filter-input', ['type filter hook input priority -110;', 'ct state new jump refuse']],
   ['filter-forward', ['type filter hook forward priority -110;', 'ct state new jump refuse']],
@@ -202,8 +199,8 @@ function addExternal(
 }
 
 /**
- * Distributes connections evenly at random. With session affinity each endpoint has a chain, which remembers the client, and known clients
- * go to theirs. Without it the addresses stand in the rule itself: nft reads all chains before every change, so there should be few.
+ * Distributes connections evenly at random. With session affinity, each endpoint has a chain that remembers its clients. Without it,
+ * the addresses are inlined in the rule, because nft reads all chains before every change and so gets slow with many.
  */
 function spread(
   targets: readonly Target[],
@@ -262,7 +259,7 @@ function affinitySet(name: string, { address, port }: Target, seconds: number): 
   return `affinity-${name}-${nameOf(address)}-${port}-${seconds}s`;
 }
 
-/** Names have no colons. */
+/** nftables names cannot contain colons. */
 function nameOf(address: string): string {
   return address.replaceAll(':', '.');
 }

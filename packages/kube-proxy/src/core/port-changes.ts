@@ -6,8 +6,8 @@ import type { ServicePort } from './services.ts';
 const SHARED_SET = 'itself';
 
 /**
- * RULES-3: the script that leads from the rules of some ports to those of others. Usually one of many Services has changed, so only the
- * ports that differ are compiled and compared. Unchanged ports are the same objects in both lists.
+ * RULES-3: the script that turns the rules of one list of ports into those of another. Usually one of many Services has changed, so
+ * only the ports that differ are compiled and compared. Unchanged ports are the same objects in both lists.
  */
 export function changeScript(
   table: string,
@@ -22,7 +22,7 @@ export function changeScript(
   if (gone.length + come.length === 0) return '';
   const kept = after.filter((port) => old.has(port)).map((port) => knownRules(port, settings));
   const changed = [...gone, ...come].map((port) => knownRules(port, settings));
-  // Of two Services with the same external address, the last one in the list has it. That needs a look at all of them.
+  // If two Services have the same external address, the last one in the list wins, so all of them must be compared.
   if (shareKeys(kept, new Set(changed.flatMap(keysOf))))
     return diffScript(table, compileRules(before, settings), compileRules(after, settings));
   const elsewhere = sharedEndpoints(kept, new Set(changed.flatMap(({ endpoints }) => endpoints)));
@@ -56,7 +56,7 @@ function sharedEndpoints(kept: readonly PortRules[], addresses: ReadonlySet<stri
   return found;
 }
 
-/** Elements that an unchanged port has too are neither removed nor added. */
+/** Leaves out elements that an unchanged port also has, so that they are neither removed nor added. */
 function withoutShared(rules: RuleSet, elsewhere: ReadonlySet<string>): RuleSet {
   const spec = rules.maps.get(SHARED_SET);
   if (spec === undefined || elsewhere.size === 0) return rules;

@@ -17,13 +17,13 @@ export interface Relay {
 export interface Relays {
   /** Relays by id. */
   readonly relays: ReadonlyMap<string, Relay>;
-  /** Addresses that the node has to have in order to receive packets for them. */
+  /** The addresses that the node must bind in order to receive their packets. */
   readonly addresses: ReadonlySet<string>;
 }
 
 /**
- * Services for a kernel without packet filters: the node takes their addresses as its own and forwards the data. Endpoints see the node's
- * address instead of the client's. SCTP is not supported, because Node has no sockets for it.
+ * Services for a kernel without packet filters: the node binds their addresses and this process forwards the data. Endpoints see the
+ * node's address instead of the client's. SCTP is not supported, because Node has no sockets for it.
  */
 export function compileRelays(ports: readonly ServicePort[], family: IpFamily = 'IPv4'): Relays {
   const relays = new Map<string, Relay>();

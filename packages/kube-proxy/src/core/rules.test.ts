@@ -57,7 +57,7 @@ function slice(serviceName: string, ends: readonly End[]): EndpointSlice {
 
 const addresses = (ports: readonly ServicePort[]) => ports[0]?.internal.map(({ address }) => address);
 
-suite('services to targets', () => {
+suite('Service ports and their targets', () => {
   test('PROXY-1 only ready endpoints are targets; unknown readiness is ready', () => {
     const ports = servicePorts(
       [service('web')],
@@ -73,7 +73,7 @@ suite('services to targets', () => {
     assert.deepEqual(addresses(ports), ['10.244.0.2', '10.244.0.4']);
   });
 
-  test('a slice whose port is none gives no targets', () => {
+  test('a slice with an invalid port number gives no targets', () => {
     for (const port of [0, -1, 70_000]) {
       const valid = slice('web', [{ address: '10.244.0.2' }]);
       const ports = valid.ports?.map((one) => ({ ...one, port }));
@@ -81,7 +81,7 @@ suite('services to targets', () => {
     }
   });
 
-  test('PROXY-4 hints lead to the own node, then to the own zone, and only when all ready endpoints have one', () => {
+  test('PROXY-4 hints prefer the local node, then the local zone, and apply only if all ready endpoints have one', () => {
     const ends = (hints: readonly (object | undefined)[]): EndpointSlice => {
       const one = slice('web', [{ address: '10.244.0.2' }, { address: '10.244.0.3' }]);
       return { ...one, endpoints: (one.endpoints ?? []).map((each, i) => ({ ...each, hints: hints[i] })) };
@@ -93,10 +93,10 @@ suite('services to targets', () => {
     const both = ['10.244.0.2', '10.244.0.3'];
     const cases: readonly (readonly [string, readonly (object | undefined)[], readonly string[]])[] = [
       ['own zone', [zone('z1'), zone('z2')], ['10.244.0.2']],
-      ['no endpoint in the own zone', [zone('z2'), zone('z3')], both],
-      ['one has no hint', [zone('z1'), undefined], both],
-      ['own node before own zone', [zone('z1', 'n2'), zone('z1', 'n1')], ['10.244.0.3']],
-      ['none on the own node', [zone('z1', 'n2'), zone('z2', 'n3')], ['10.244.0.2']],
+      ['no endpoint in the local zone', [zone('z2'), zone('z3')], both],
+      ['one endpoint has no hint', [zone('z1'), undefined], both],
+      ['the local node before the local zone', [zone('z1', 'n2'), zone('z1', 'n1')], ['10.244.0.3']],
+      ['no endpoint on the local node', [zone('z1', 'n2'), zone('z2', 'n3')], ['10.244.0.2']],
     ];
     for (const [name, hints, want] of cases)
       assert.deepEqual(addresses(servicePorts([service('web')], [ends(hints)], 'n1', 'z1')), want, name);
@@ -113,7 +113,7 @@ suite('services to targets', () => {
     assert.deepEqual(found, [{ port: 31_000, namespace: 'default', name: 'web', localEndpoints: 1 }]);
   });
 
-  test('PROXY-1 with none ready, those that serve while they terminate are', () => {
+  test('PROXY-1 if no endpoint is ready, the targets are the terminating endpoints that still serve', () => {
     const ends = [
       { address: '10.244.0.2', ready: false, serving: true, terminating: true },
       { address: '10.244.0.3', ready: false, serving: false, terminating: true },
@@ -145,7 +145,7 @@ suite('services to targets', () => {
     );
   });
 
-  test('externalTrafficPolicy Local keeps node-port clients on this node and their address', () => {
+  test("externalTrafficPolicy Local keeps node port traffic on this node, and preserves the client's address", () => {
     const spec = {
       type: 'NodePort',
       externalTrafficPolicy: 'Local',
@@ -162,7 +162,7 @@ suite('services to targets', () => {
     assert.equal(port?.keepsSource, true);
   });
 
-  test('source ranges guard the load balancer addresses, and neither the ClusterIP nor other addresses', () => {
+  test('source ranges apply to load balancer addresses, but not to the ClusterIP or other addresses', () => {
     const spec = {
       type: 'LoadBalancer',
       externalIPs: ['192.0.2.7'],
@@ -199,7 +199,7 @@ suite('services to targets', () => {
   });
 });
 
-/** Applies a script to a model of the kernel's table, which refuses the same errors as the kernel. */
+/** Applies a script to a model of the kernel's table, which rejects the same errors as the kernel. */
 function applyTo(before: RuleSet, script: string): RuleSet {
   const chains = new Map<string, string[]>([...before.chains].map(([name, rules]) => [name, [...rules]]));
   const sets = new Map(before.sets);
@@ -277,7 +277,7 @@ suite('rule sets', () => {
     fc.assert(fc.property(stateArbitrary, (state) => assert.equal(diffScript('ip t', state, state), '')));
   });
 
-  test('RULES-2 from any state to any other the script names nothing that is missing and ends at the wanted state', () => {
+  test('RULES-2 the script between any two states references no missing object and reaches the wanted state', () => {
     fc.assert(
       fc.property(fc.array(stateArbitrary, { minLength: 2, maxLength: 4 }), (states) => {
         let kernel: RuleSet = EMPTY;
@@ -294,8 +294,8 @@ suite('rule sets', () => {
     );
   });
 
-  test('RULES-3 the script for changed ports alone ends at the same state as one for all of them', () => {
-    // Ports that stay are the same objects. Some share endpoints, and some an external address.
+  test('RULES-3 the incremental script for changed ports reaches the same state as a full sync', () => {
+    // Unchanged ports are the same objects. Some share endpoints, and some share an external address.
     const steps = fc.array(fc.tuple(portsArbitrary, fc.nat(4), fc.boolean()), { minLength: 2, maxLength: 4 });
     fc.assert(
       fc.property(steps, (list) => {
@@ -318,7 +318,7 @@ suite('rule sets', () => {
     );
   });
 
-  test('a Service without endpoints is refused, one with endpoints is not', () => {
+  test('connections to a Service are refused only if it has no endpoints', () => {
     const base = {
       protocol: 'tcp',
       port: 80,

@@ -1,6 +1,6 @@
 /**
- * The nftables objects of one table as data, and the difference between two tables as a script for `nft -f`, which the kernel applies as
- * one transaction. Applying only the difference preserves the state that the kernel has learned: session affinity.
+ * The nftables objects of one table as data, and the difference between two tables as a script for `nft -f`, which the kernel
+ * applies as one transaction. Applying only the difference preserves the kernel's session affinity state.
  */
 export interface RuleSet {
   /** The rules of each chain in order. If the first one starts with `type `, the chain is a base chain. */

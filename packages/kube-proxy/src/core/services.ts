@@ -19,7 +19,7 @@ export interface ServicePort {
   readonly addresses: readonly string[];
   /** External and load balancer addresses. They are treated like the node port. */
   readonly externalAddresses: readonly string[];
-  /** Those of the external addresses that are a load balancer's. */
+  /** The subset of the external addresses that belong to a load balancer. */
   readonly balancerAddresses?: readonly string[] | undefined;
   /** The clients that may use the load balancer's addresses. Absent means all. */
   readonly sourceRanges?: readonly string[] | undefined;
@@ -46,7 +46,7 @@ export interface Target {
 /**
  * PROXY-1: targets are exactly the ready endpoints. If none is ready, they are the terminating endpoints that still serve.
  * PROXY-2: the result does not depend on the order of the input.
- * Each family has ports of its own: a client is never led to an endpoint of the other one.
+ * Each IP family has its own ports, so a client is never sent to an endpoint of the other family.
  */
 export function servicePorts(
   services: readonly DeepReadonly<Service>[],
@@ -167,8 +167,8 @@ interface Place {
 }
 
 /**
- * PROXY-4: hints are only followed if every ready endpoint has one and at least one of them names this node, or else its zone.
- * A client therefore always has an endpoint.
+ * PROXY-4: hints are only used if every ready endpoint has one and at least one of them names this node, or else its zone. A client
+ * therefore always has an endpoint.
  */
 function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
   const ready = candidates.filter(isEndpointReady);
@@ -182,7 +182,7 @@ function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
 interface Candidate extends Target {
   readonly conditions: DeepReadonly<Endpoint>['conditions'];
   readonly isLocal: boolean;
-  /** The endpoint's distance by its hints. Undefined if it has no such hint. */
+  /** Whether the endpoint's hints name this node or zone. Undefined if it has no such hint. */
   readonly isForNode: boolean | undefined;
   readonly isForZone: boolean | undefined;
 }
@@ -196,7 +196,7 @@ function endpointsOf(
   for (const slice of slices) {
     if (slice.addressType !== family) continue;
     const port = slice.ports?.find(({ name }) => (name ?? '') === portName)?.port;
-    // The API accepts any number, but the kernel would refuse all rules for one that is no port.
+    // The API accepts any number, but one invalid port would make the kernel reject the whole transaction.
     if (port === undefined || port < 1 || port > 65_535) continue;
     for (const { addresses, conditions, hints, nodeName: node } of slice.endpoints ?? []) {
       const address = addresses[0];
@@ -251,14 +251,14 @@ export function healthChecks(
         .filter(isEndpointReady)
         .flatMap(({ addresses, nodeName: node }) => (node === nodeName ? addresses.slice(0, 1) : [])),
     );
-    // A pod with two families is one endpoint all the same.
+    // A dual-stack pod counts as one endpoint.
     const countOf = (family: IpFamily) =>
       new Set(local.filter((address) => ipFamilyOf(address) === family)).size;
     return [{ port, namespace, name, localEndpoints: Math.max(countOf('IPv4'), countOf('IPv6')) }];
   });
 }
 
-/** The network of this address alone: `10.0.0.1/32`, `fd00::1/128`. */
+/** The CIDR of a single address: `10.0.0.1/32`, `fd00::1/128`. */
 export function hostNetwork(address: string): string {
   return `${address}/${address.includes(':') ? 128 : 32}`;
 }

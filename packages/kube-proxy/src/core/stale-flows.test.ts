@@ -34,7 +34,7 @@ function isStale(before: ServicePort[], after: ServicePort[], destination: Targe
   return stale.length > 0;
 }
 
-test('PROXY-5 flows to a removed endpoint, target port or Service are stale, also on the node port', () => {
+test('PROXY-5 flows to a removed endpoint, target port or Service are stale, including those to the node port', () => {
   for (const destination of [service, nodePort]) {
     assert(isStale([port([a, b])], [port([b])], destination, a));
     assert(isStale([port([a])], [port([{ ...a, port: 9090 }])], destination, a));
@@ -49,12 +49,12 @@ test('PROXY-5 a flow to a terminating local endpoint is stale once the endpoint 
   assert(isStale([terminating], [port([b], { internal: [] })], service, a));
 });
 
-test('PROXY-5 flows from before the Service or before a restart are checked', () => {
+test('PROXY-5 flows that predate the Service or a restart are checked too', () => {
   assert(isStale([], [port([a])], nodePort, nodePort));
   assert(isStale([], [port([a])], service, b));
 });
 
-test('other traffic and other notations of an address are left alone', () => {
+test('other traffic is left alone, and address notation does not matter', () => {
   const other = { address: '192.0.2.53', port: 53 };
   assert(!isStale([], [port([a])], other, other));
   const six = port([{ address: 'fd00:0::2', port: 80 }], { addresses: ['fd01::7'] });
