@@ -39,7 +39,7 @@ export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
       .filter(({ path = '/' }) => usesRegex(annotations, path) && pathPattern(path, '') === undefined)
       .map(({ path }) => ({
         reason: 'UnsupportedPath',
-        message: `${path} is not a valid JavaScript regular expression. The path is ignored; if it has access control, its host answers 503`,
+        message: `${path} is not a valid JavaScript regular expression and is ignored. If it is protected, its host answers 503`,
       })),
     ...backends.flatMap((backend) =>
       backend?.resource === undefined

@@ -1,5 +1,5 @@
 /**
- * Volume expansion controller — enlarges the volumes of claims that request more than they have. Directories have no size, so only the numbers
+ * Volume expansion controller — enlarges the volumes of claims that request more than they have. Folders have no size, so only the numbers
  * change. Other drivers have their own resizers, for which it waits.
  * Reads: persistentvolumeclaims, persistentvolumes, storageclasses (cache). Writes: persistentvolumes.
  * Invariants

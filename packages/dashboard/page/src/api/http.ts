@@ -23,7 +23,7 @@ const NO_KEY = 401;
 const TOKEN_ENDED =
   'The API server rejected this token because it has expired or was revoked. Enter another one in the menu at the top right.';
 
-/** Called when the session has expired, so that the UI asks for a new key. */
+/** Called when the session has expired, so that the page can ask for a new key. */
 let onNoKey = () => {};
 export function whenVisitEnds(act: () => void): void {
   onNoKey = act;

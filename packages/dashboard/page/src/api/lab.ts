@@ -30,7 +30,7 @@ const CALM_MS = 1000;
 /** Polling interval while a stopwatch runs. */
 const CLOSE_MS = 250;
 
-// The polling interval, which is shared by all views.
+// The polling interval, which all views on the page share.
 let intervalMs = CALM_MS;
 let last = '';
 

@@ -40,7 +40,7 @@ export interface Stream {
   end(): void;
 }
 
-/** Set once by the UI's entry point, before the first render. It must not be used while modules load. */
+/** Set once by the page's entry point, before the first render. It must not be used while modules load. */
 export let source: Source;
 
 export function readFrom(chosen: Source): void {

@@ -29,7 +29,7 @@ const TABS = [
   ['store', 'etcd'],
 ] as const;
 
-/** Ensures that the lab is polled by only one loop, however often the app renders. */
+/** Ensures that the page has only one loop that polls the lab, however often the app renders. */
 let isFollowing = false;
 const RETRY_MS = 1500;
 

@@ -8,7 +8,7 @@ interface Notice {
 
 const SHOWN_MS = 9000;
 const notices = new Store<readonly Notice[]>([]);
-/** The ID of the next notice. */
+/** The ID of the next notice, unique within the page. */
 let next = 1;
 
 export function notify(text: string): void {

@@ -16,7 +16,7 @@ function read(): Theme {
   return text === 'light' || text === 'dark' ? text : 'auto';
 }
 
-/** The theme is global. */
+/** The theme applies to the whole page. */
 let theme = read();
 
 function apply(): void {

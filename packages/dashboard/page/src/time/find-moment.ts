@@ -11,9 +11,9 @@ import type { LeaseObject } from '../board/types.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** Known pairs of time and revision. They never change, so they are kept while the UI is open. */
+/** Known pairs of time and revision. They never change, so they are cached until the page is reloaded. */
 let marks: readonly Known[] = [];
-/** The oldest revision that etcd still has, as far as the UI knows. */
+/** The oldest revision that etcd still has, as far as this page has found out. */
 let floor = 1;
 
 interface Leases {
