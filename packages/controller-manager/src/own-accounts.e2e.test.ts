@@ -7,7 +7,7 @@ import { createClient, loadKubeconfig } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { startLab } from '../../apiserver/src/testing/lab.ts';
 import { kubeconfigText } from '../../pki/src/kubeconfig.ts';
-import { playWorkloads, startManager } from './testing/own-accounts.ts';
+import { runWorkloads, startManager } from './testing/own-accounts.ts';
 
 test("ROLE-1 with kubeadm's flags, every controller runs as its own service account and no request is forbidden", async () => {
   const lab = await startLab();
@@ -30,7 +30,7 @@ test("ROLE-1 with kubeadm's flags, every controller runs as its own service acco
     log: silentLogger,
   });
   try {
-    await playWorkloads(client);
+    await runWorkloads(client);
     const { metadata } = await client.get(Namespace, { name: 'kube-system' });
     assert.equal(metadata.annotations?.['storage.kubelab.dev/classes-installed'], 'true');
     await client.get(Endpoints, { namespace: 'kube-system', name: 'kube-dns' });

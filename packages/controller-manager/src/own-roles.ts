@@ -12,7 +12,7 @@ export function waitingForOwnRole(name: string, spec: ControllerSpec, clock: Clo
   const role = controllerNamed(name)?.ownRole;
   if (role === undefined) return spec;
   let firstRefusalMs: number | undefined;
-  let isTold = false;
+  let isReported = false;
   return {
     ...spec,
     async reconcile(key, context) {
@@ -23,8 +23,8 @@ export function waitingForOwnRole(name: string, spec: ControllerSpec, clock: Clo
         firstRefusalMs ??= clock.monotonic();
         if (clock.monotonic() - firstRefusalMs < BOOTSTRAP_MS) throw error;
         const message = `This controller needs kubelab's ClusterRole ${role} and its binding. It retries every five minutes.`;
-        if (!isTold) context.log.warn(message, { err: errorMessage(error) });
-        isTold = true;
+        if (!isReported) context.log.warn(message, { err: errorMessage(error) });
+        isReported = true;
         return { requeueAfterMs: REFUSED_RETRY_MS };
       }
     },

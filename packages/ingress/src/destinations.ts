@@ -4,7 +4,7 @@ import { pickBackend } from './core/http-rules.ts';
 import { chooseRoute, chooseUpstream, type RequestFacts } from './core/match.ts';
 import type { HeaderChange, Route, RouteTable, Target, Upstream } from './core/routes.ts';
 import { isIngressPort, type Listener } from './listener.ts';
-import type { Turns } from './turns.ts';
+import type { RoundRobin } from './turns.ts';
 
 export interface DestinationOptions {
   /** Called for each request, so that a new table applies to the next request and does not affect running ones. */
@@ -28,10 +28,10 @@ export interface Destination {
 /** Finds where a request goes: first its route, then one of the route's Services, then the Service's endpoints. */
 export class Destinations {
   readonly #options: DestinationOptions;
-  readonly #turns: Turns;
+  readonly #turns: RoundRobin;
   readonly #sources: readonly RouteSource[];
 
-  constructor(options: DestinationOptions, turns: Turns, sources: readonly RouteSource[]) {
+  constructor(options: DestinationOptions, turns: RoundRobin, sources: readonly RouteSource[]) {
     this.#sources = sources;
     this.#options = options;
     this.#turns = turns;

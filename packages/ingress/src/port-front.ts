@@ -4,7 +4,7 @@ import { listen } from '@kubelab/component-base';
 /** The first bytes of an HTTP/2 connection without TLS (RFC 9113 §3.4). */
 const HTTP2_PREFACE = Buffer.from('PRI * HTTP/2.0\r\n');
 /** A client that sends nothing for this time is disconnected. */
-const GREETING_MS = 60_000;
+const SNIFF_TIMEOUT_MS = 60_000;
 
 /** Accepts the connections of a port, and passes each to the server for its protocol. */
 export class PortFront {
@@ -45,19 +45,19 @@ export class PortFront {
 }
 
 /** Passes a socket to a TLS or HTTP/2 server. Unlike HTTP/1.1 servers, these do not support half-open connections. */
-export function handOn(socket: Socket, server: Server): void {
+export function handOver(socket: Socket, server: Server): void {
   socket.allowHalfOpen = false;
   server.emit('connection', socket);
 }
 
 /** Waits until the first bytes show the protocol. They remain readable for the server of that protocol. */
-export function greet<T>(
+export function sniff<T>(
   socket: Socket,
   judge: (bytes: Buffer) => T | undefined,
   take: (verdict: T) => void,
 ): void {
   let bytes: Buffer = Buffer.alloc(0);
-  const timer = setTimeout(() => socket.destroy(), GREETING_MS);
+  const timer = setTimeout(() => socket.destroy(), SNIFF_TIMEOUT_MS);
   const forget = () => clearTimeout(timer);
   const look = () => {
     const piece = socket.read() as Buffer | null;

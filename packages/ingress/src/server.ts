@@ -9,10 +9,10 @@ import { Destinations, type RouteSource } from './destinations.ts';
 import type { IngressFlags } from './flags.ts';
 import { HTTP1_LIMITS, HTTP2_LIMITS } from './limits.ts';
 import { HTTP_LISTENER, HTTPS_LISTENER, type Listener } from './listener.ts';
-import { greet, handOn, PortFront, speaksHttp2 } from './port-front.ts';
+import { sniff, handOver, PortFront, speaksHttp2 } from './port-front.ts';
 import type { Request, Response } from './request-facts.ts';
 import { RequestHandler, type RequestHandlerOptions } from './request-handler.ts';
-import { Turns } from './turns.ts';
+import { RoundRobin } from './turns.ts';
 
 export interface IngressServerOptions extends RequestHandlerOptions {
   readonly flags: Pick<IngressFlags, 'node-ip' | 'http-port' | 'https-port'>;
@@ -33,7 +33,7 @@ export class IngressServer {
   readonly options: IngressServerOptions;
   /** The address on which every port listens. */
   readonly address: string;
-  readonly turns = new Turns();
+  readonly turns = new RoundRobin();
   readonly #parts: ServerPart[] = [];
   readonly #requests: RequestHandler;
   readonly #http: PortFront;
@@ -46,7 +46,7 @@ export class IngressServer {
     this.#http = this.createPlainPort(HTTP_LISTENER);
     const secure = this.createTls(HTTPS_LISTENER);
     this.#https = new PortFront(
-      (socket) => this.#parts.some((part) => part.takeTls(socket)) || handOn(socket, secure),
+      (socket) => this.#parts.some((part) => part.takeTls(socket)) || handOver(socket, secure),
       () => [secure],
     );
   }
@@ -93,8 +93,8 @@ export class IngressServer {
     http2.on('request', (request, response) => this.#requests.serve(request, response, listener));
     return new PortFront(
       (socket) =>
-        greet(socket, speaksHttp2, (isHttp2) =>
-          isHttp2 ? handOn(socket, http2) : http1.emit('connection', socket),
+        sniff(socket, speaksHttp2, (isHttp2) =>
+          isHttp2 ? handOver(socket, http2) : http1.emit('connection', socket),
         ),
       () => [http1, http2],
     );

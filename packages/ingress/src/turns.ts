@@ -1,7 +1,7 @@
 import type { Target, Upstream } from './core/routes.ts';
 
 /** Round-robin load balancing over the endpoints of each upstream. */
-export class Turns {
+export class RoundRobin {
   /** The number of requests of each upstream. */
   readonly #turns = new Map<string, number>();
 

@@ -31,24 +31,24 @@ export async function chooseMode(
   settings: ProxySettings,
   deps: ModeDeps,
 ): Promise<ProxyMode> {
-  const { 'proxy-mode': wish, 'ipvs-scheduler': scheduler } = flags;
+  const { 'proxy-mode': requested, 'ipvs-scheduler': scheduler } = flags;
   const { family = 'IPv4' } = settings;
-  if (wish !== '' && !PROXY_MODES.includes(wish))
-    throw new UsageError(`--proxy-mode=${wish} is not supported`, `one of ${PROXY_MODES.join(', ')}`);
-  if (wish === 'ipvs' && !IPVS_SCHEDULERS.includes(scheduler))
+  if (requested !== '' && !PROXY_MODES.includes(requested))
+    throw new UsageError(`--proxy-mode=${requested} is not supported`, `one of ${PROXY_MODES.join(', ')}`);
+  if (requested === 'ipvs' && !IPVS_SCHEDULERS.includes(scheduler))
     throw new UsageError(
       `--ipvs-scheduler=${scheduler} is not known`,
       `one of ${IPVS_SCHEDULERS.join(', ')}`,
     );
-  if (wish === 'iptables') return iptablesMode(settings);
-  if (wish === 'userspace') return userspaceMode({ ...deps, settings });
+  if (requested === 'iptables') return iptablesMode(settings);
+  if (requested === 'userspace') return userspaceMode({ ...deps, settings });
   const missing = await missingExpressions(family);
   if (missing.length === 0)
-    return wish === 'ipvs'
+    return requested === 'ipvs'
       ? ipvsMode({ ...settings, scheduler, nodeNetworks: nodeNetworks(flags['node-ip'], family) })
       : nftablesMode(settings, applyScript);
   const message = `Services need nftables expressions that this machine lacks: ${missing.join('; ')}`;
-  if (wish !== '') throw new Error(message);
+  if (requested !== '') throw new Error(message);
   deps.log.warn(message);
   return (await hasIptables(toolPrefix(settings)))
     ? iptablesMode(settings)

@@ -1,6 +1,6 @@
 import { errorMessage } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
-import { wordsOf } from './core/nftables.ts';
+import { keywordsOf } from './core/nftables.ts';
 import { runTool } from './tools.ts';
 
 /** Runs a script as one transaction. If it fails, nothing has changed. */
@@ -10,7 +10,7 @@ export async function applyScript(script: string): Promise<void> {
 
 /** The nftables expressions that the rules use, each with the kernel option that provides it. */
 function expressionsOf(family: IpFamily): [string, string][] {
-  const { ip } = wordsOf({ family });
+  const { ip } = keywordsOf({ family });
   const [first, second] = family === 'IPv4' ? ['192.0.2.1', '192.0.2.2'] : ['fd00::1', 'fd00::2'];
   const targets = `{ 0 : ${first} . 80, 1 : ${second} . 80 }`;
   return [
@@ -28,7 +28,7 @@ export async function missingExpressions(family: IpFamily = 'IPv4'): Promise<str
   const missing: string[] = [];
   for (const [rule, needs] of expressionsOf(family)) {
     const probe = `chain probe { type nat hook prerouting priority 0; ${rule}; }`;
-    const table = `table ${wordsOf({ family }).ip} kube-proxy-probe { ${probe}; }`;
+    const table = `table ${keywordsOf({ family }).ip} kube-proxy-probe { ${probe}; }`;
     await runTool('nft', ['--check', '-f', '-'], table).catch((error: unknown) =>
       missing.push(`"${rule.split(' ', 1)[0]}" (needs ${needs}): ${errorMessage(error)}`),
     );

@@ -11,10 +11,10 @@ export function watchSctp(
   log: Logger,
   problem: () => Promise<string | undefined> = sctpProblem,
 ): void {
-  let isTold = false;
+  let isReported = false;
   const look = ({ metadata, spec }: DeepReadonly<Service>) => {
-    if (isTold || spec.ports?.some(({ protocol }) => protocol === 'SCTP') !== true) return;
-    isTold = true;
+    if (isReported || spec.ports?.some(({ protocol }) => protocol === 'SCTP') !== true) return;
+    isReported = true;
     void problem().then((why) => {
       if (why === undefined) return;
       const service = `${metadata.namespace}/${metadata.name}`;

@@ -100,13 +100,13 @@ export function daemonSetController(deps: ControllerDeps): ControllerSpec {
         pod.metadata.labels = { ...pod.metadata.labels, [POD_GENERATION]: generation };
       return pod;
     };
-    for (const pod of plan.ended) tellEnded(set, pod);
+    for (const pod of plan.ended) reportTerminated(set, pod);
     const createError = await ownedPods.create(set, plan.createOn.length, make);
     const removeError = await ownedPods.remove(set, plan.remove);
     return createError ?? removeError;
   }
 
-  function tellEnded(set: CachedDaemonSet, pod: CachedPod): void {
+  function reportTerminated(set: CachedDaemonSet, pod: CachedPod): void {
     const where = `daemon pod ${pod.metadata.namespace}/${pod.metadata.name} on node ${targetNode(pod)}`;
     if (pod.status?.phase === 'Failed')
       events.event(set, 'Warning', 'FailedDaemonPod', `Found failed ${where}, will try to kill it`);

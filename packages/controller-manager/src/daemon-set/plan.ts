@@ -46,12 +46,12 @@ function tolerationsOf(template: Cached<PodTemplateSpec>): Toleration[] {
     template.spec.hostNetwork === true
       ? [...DAEMON_TOLERATIONS, HOST_NETWORK_TOLERATION]
       : DAEMON_TOLERATIONS;
-  const isSaid = (wanted: Toleration) =>
+  const isPresent = (wanted: Toleration) =>
     own.some(
       ({ key, effect, operator }) =>
         key === wanted.key && effect === wanted.effect && operator === wanted.operator,
     );
-  return [...own, ...added.filter((toleration) => !isSaid(toleration))];
+  return [...own, ...added.filter((toleration) => !isPresent(toleration))];
 }
 
 /** The template for one node. Node affinity binds it to this node, so the scheduler places it there or nowhere. */

@@ -20,7 +20,7 @@ import {
 import type { CachedDeployment } from './limits.ts';
 
 /** Annotations that only concern the Deployment and are not copied to its sets. */
-const NOT_HANDED_DOWN = new Set([
+const NOT_INHERITED = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
   'deprecated.deployment.rollback.to',
   REVISION,
@@ -75,7 +75,7 @@ export function syncRevision(
 ): void {
   const revision = nextRevision(oldSets);
   const before = revisionOf(draft.set);
-  Object.assign(draft.annotations, handedDown(deployment));
+  Object.assign(draft.annotations, inheritedAnnotations(deployment));
   if (before < revision) {
     draft.annotations[REVISION] = String(revision);
     if (before > 0) {
@@ -86,9 +86,9 @@ export function syncRevision(
   draft.minReadySeconds = deployment.spec.minReadySeconds ?? 0;
 }
 
-function handedDown(deployment: CachedDeployment): Record<string, string> {
+function inheritedAnnotations(deployment: CachedDeployment): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(deployment.metadata.annotations ?? {}).filter(([key]) => !NOT_HANDED_DOWN.has(key)),
+    Object.entries(deployment.metadata.annotations ?? {}).filter(([key]) => !NOT_INHERITED.has(key)),
   );
 }
 
@@ -109,7 +109,7 @@ export function newReplicaSet(
       namespace: deployment.metadata.namespace,
       labels,
       annotations: {
-        ...handedDown(deployment),
+        ...inheritedAnnotations(deployment),
         ...sizeAnnotations(deployment),
         [REVISION]: String(nextRevision(oldSets)),
       },

@@ -49,7 +49,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
   indexByNode(pods);
   const triggerTimes = new TriggerTimes();
   /** For each Service, the last reported reason why it has no topology hints; '' if it has them. */
-  const toldProblems = new Map<ObjectKey, string>();
+  const reportedProblems = new Map<ObjectKey, string>();
   const serviceKeyOf = (slice: CachedSlice) =>
     objectKey({ metadata: { namespace: slice.metadata.namespace, name: serviceNameOf(slice) } });
   slices.addIndex(BY_SERVICE, (slice) => (serviceNameOf(slice) === undefined ? [] : [serviceKeyOf(slice)]));
@@ -80,7 +80,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
       .filter((slice) => slice.metadata.deletionTimestamp === undefined);
     if (service === undefined) {
       triggerTimes.forget(key);
-      toldProblems.delete(key);
+      reportedProblems.delete(key);
       await allOrThrow(own.map((slice) => deleteSeen(client, EndpointSlice, slice)));
       return done;
     }
@@ -91,15 +91,15 @@ export function endpointSliceController({ client, informers, events }: Controlle
     const shares = isByZones ? { shares: zoneShares(nodes.list()) } : undefined;
     const plan = planSlices(service, endpointPods, (name) => nodes.get(name), own, shares);
     await carryOut(service, plan, own, triggerTime);
-    if (isByZones) tellHints(service, key, plan.hintProblem ?? '');
-    else toldProblems.delete(key);
+    if (isByZones) reportHints(service, key, plan.hintProblem ?? '');
+    else reportedProblems.delete(key);
     return restAfter(endpointPods.length);
   }
 
   /** Records an event when the topology hints of a Service become enabled or disabled. */
-  function tellHints(service: CachedService, key: ObjectKey, problem: string): void {
-    if (toldProblems.get(key) === problem) return;
-    toldProblems.set(key, problem);
+  function reportHints(service: CachedService, key: ObjectKey, problem: string): void {
+    if (reportedProblems.get(key) === problem) return;
+    reportedProblems.set(key, problem);
     if (problem === '')
       events.event(service, 'Normal', 'TopologyAwareHintsEnabled', 'Topology Aware Hints has been enabled');
     else events.event(service, 'Warning', 'TopologyAwareHintsDisabled', problem);

@@ -62,21 +62,21 @@ export function planSlices(
   const groups = Map.groupBy(slices, keyOf);
   const remove = new Set(slices.filter((slice) => !wanted.has(keyOf(slice))));
   const update: SlicePlan['update'][number][] = [];
-  const homeless: SliceContent[] = [];
+  const unplaced: SliceContent[] = [];
   for (const [key, group] of wanted) {
     const outcome = planGroup(group, groups.get(key) ?? []);
     update.push(...outcome.update.map(({ slice, endpoints }) => ({ ...group, endpoints, slice })));
-    homeless.push(...outcome.create.map((endpoints) => ({ ...group, endpoints })));
+    unplaced.push(...outcome.create.map((endpoints) => ({ ...group, endpoints })));
     for (const slice of outcome.remove) remove.add(slice);
   }
   // A Service without pods has one empty slice for each family, which shows that it was processed.
   for (const addressType of familiesOf(service)) {
     if (![...wanted.values()].some((group) => group.addressType === addressType))
-      homeless.push({ addressType, ports: [], endpoints: [] });
+      unplaced.push({ addressType, ports: [], endpoints: [] });
   }
   const taken = new Set(slices.map((slice) => slice.metadata.name));
   const create: SlicePlan['create'][number][] = [];
-  for (const content of homeless) {
+  for (const content of unplaced) {
     // Reuse a slice that would be deleted: one update replaces a delete and a create.
     const slice = [...remove].find(({ addressType }) => addressType === content.addressType);
     if (slice === undefined) {

@@ -83,16 +83,16 @@ export function garbageCollector(
       return { requeueAfterMs: failures.length > 0 ? DISCOVERY_RETRY_MS : DISCOVERY_PERIOD_MS };
     }
     const node = graph.get(key);
-    if (node === undefined || node.state === 'going') return done;
+    if (node === undefined || node.state === 'terminating') return done;
     if (served.length === 0) return { requeueAfterMs: SYNC_RETRY_MS };
     if (node.state === 'orphans-dependents') return await removeFromDependents(node);
     if (node.state === 'waits-for-dependents') return await finishForeground(node);
     const owners = node.owners.map(({ uid }) => graph.get(uid));
-    const strange = node.owners.filter((owner) => !isRightlyNamed(owner, node, graph.get(owner.uid)));
-    for (const owner of strange) tellIfElsewhere(owner, node);
+    const invalid = node.owners.filter((owner) => !isValidReference(owner, node, graph.get(owner.uid)));
+    for (const owner of invalid) reportCrossNamespaceOwner(owner, node);
     // If all owners are in the graph and exist, there is nothing to check. The deletion of one will trigger another pass.
     const areThere = owners.every((owner) => owner !== undefined && owner.state !== 'waits-for-dependents');
-    if (areThere && strange.length === 0) return done;
+    if (areThere && invalid.length === 0) return done;
     if (owners.includes(undefined) && isStillListing()) return { requeueAfterMs: SYNC_RETRY_MS };
     // If an owner is deleted before its kind has been listed, no watch event reports the deletion.
     const mayMissOwner = owners.includes(undefined) && !monitors.hasSynced();
@@ -101,7 +101,10 @@ export function garbageCollector(
   }
 
   /** Records an event if the owner is in another namespace, because the deletion of the dependent would otherwise be surprising. */
-  function tellIfElsewhere({ apiVersion, kind, name, uid }: Cached<OwnerReference>, node: GraphNode): void {
+  function reportCrossNamespaceOwner(
+    { apiVersion, kind, name, uid }: Cached<OwnerReference>,
+    node: GraphNode,
+  ): void {
     const owner = graph.get(uid);
     if (owner?.namespace === undefined || owner.namespace === node.namespace) return;
     const { namespace = '' } = node;
@@ -253,7 +256,7 @@ export function garbageCollector(
 }
 
 /** Whether the reference matches the kind, name and namespace of the object that has its uid. */
-function isRightlyNamed(
+function isValidReference(
   { apiVersion, kind, name }: Cached<OwnerReference>,
   dependent: GraphNode,
   owner: GraphNode | undefined,

@@ -16,11 +16,11 @@ export interface GraphNode {
 
 /**
  * - `live`: not being deleted
- * - `going`: being deleted, independently of its dependents
+ * - `terminating`: being deleted, independently of its dependents
  * - `waits-for-dependents`: in foreground deletion, so it is deleted after its dependents
  * - `orphans-dependents`: deleted once its dependents no longer refer to it
  */
-export type NodeState = 'live' | 'going' | 'waits-for-dependents' | 'orphans-dependents';
+export type NodeState = 'live' | 'terminating' | 'waits-for-dependents' | 'orphans-dependents';
 
 export function nodeOf(type: ResourceType, { metadata }: Cached<KubeObject>): GraphNode {
   const { uid, namespace, name, ownerReferences } = metadata;
@@ -30,7 +30,7 @@ export function nodeOf(type: ResourceType, { metadata }: Cached<KubeObject>): Gr
 function stateOf(metadata: Cached<ObjectMeta>): NodeState {
   if (metadata.deletionTimestamp === undefined) return 'live';
   if (metadata.finalizers?.includes(ORPHAN) === true) return 'orphans-dependents';
-  return metadata.finalizers?.includes(FOREGROUND) === true ? 'waits-for-dependents' : 'going';
+  return metadata.finalizers?.includes(FOREGROUND) === true ? 'waits-for-dependents' : 'terminating';
 }
 
 /**

@@ -105,11 +105,11 @@ async function measureResource(
   const { name, target } = source;
   const container = spec.containerResource?.container;
   const hasPercentage = target.averageUtilization !== undefined;
-  const proposal = await told(
+  const proposal = await withErrorPrefix(
     `failed to get ${name} ${hasPercentage ? 'utilization' : 'usage'}: `,
     async () => {
       const read = () => client.resource(view.namespace, view.selector, name, container);
-      const metrics = await told(`unable to get metrics for resource ${name}: `, read);
+      const metrics = await withErrorPrefix(`unable to get metrics for resource ${name}: `, read);
       return byResource({ ...view, metrics }, name, target, container);
     },
   );
@@ -132,7 +132,7 @@ async function measurePods(
   client: MetricsClient,
 ): Promise<Measured> {
   const read = () => client.pods(view.namespace, view.selector, metric.name, selectorText(metric.selector));
-  const metrics = await told(`unable to get metric ${metric.name}: `, read);
+  const metrics = await withErrorPrefix(`unable to get metric ${metric.name}: `, read);
   const proposal = replicasByAverage({ ...view, metrics }, cpuMillis(target.averageValue ?? 0));
   const status: MetricStatus = {
     type: 'Pods',
@@ -150,7 +150,10 @@ async function measureObject(
   const read = () => client.object(namespace, describedObject, metric.name, selectorText(metric.selector));
   const { kind, name: object } = describedObject;
   // The odd word order matches upstream's message.
-  const value = await told(`unable to get metric ${metric.name}: ${kind} on ${namespace} ${object}/`, read);
+  const value = await withErrorPrefix(
+    `unable to get metric ${metric.name}: ${kind} on ${namespace} ${object}/`,
+    read,
+  );
   const { replicas, current } = byTotal(view, value, target);
   const status: MetricStatus = {
     type: 'Object',
@@ -167,7 +170,7 @@ async function measureExternal(
 ): Promise<Measured> {
   const read = () => client.external(view.namespace, metric.name, selectorText(metric.selector));
   const which = `${view.namespace}/${metric.name}/${printSelector(metric.selector)}`;
-  const values = await told(`unable to get external metric ${which}: `, read);
+  const values = await withErrorPrefix(`unable to get external metric ${which}: `, read);
   const total = values.reduce((sum, value) => sum + value, 0);
   const { replicas, current } = byTotal(view, total, target);
   const status: MetricStatus = {
@@ -182,7 +185,7 @@ function externalName({ name, selector }: Cached<MetricIdentifier>): string {
 }
 
 /** Prefixes the message of any error with `what`. */
-async function told<T>(what: string, run: () => Promise<T>): Promise<T> {
+async function withErrorPrefix<T>(what: string, run: () => Promise<T>): Promise<T> {
   try {
     return await run();
   } catch (error) {

@@ -1,6 +1,6 @@
 import { type APIGroupList, cpuMillis, type LabelSelector } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, parseDuration } from '@kubelab/component-base';
 import type { Cached } from '../shared/objects.ts';
 import type { ScaleClient, ScaleTarget } from '../shared/scale-client.ts';
 
@@ -62,7 +62,10 @@ export class MetricsClient {
       if (counted.length === 0 || counted.some(({ usage }) => usage[name] === undefined)) return [];
       const value = counted.reduce((total, { usage }) => total + cpuMillis(usage[name] ?? 0), 0);
       return [
-        [metadata.name, { value, atMs: Date.parse(timestamp), windowMs: secondsOf(window) * 1000 }] as const,
+        [
+          metadata.name,
+          { value, atMs: Date.parse(timestamp), windowMs: parseDuration(window) ?? 0 },
+        ] as const,
       ];
     });
     return new Map(metrics);
@@ -157,11 +160,4 @@ export function selectorText(selector: Cached<LabelSelector> | undefined): strin
     return `${key} ${operator === 'In' ? 'in' : 'notin'} (${values.join(',')})`;
   });
   return [...equal, ...others].join(',');
-}
-
-/** Converts `15s` or `1m0s` to seconds. */
-function secondsOf(duration: string): number {
-  const [, hours = '0', minutes = '0', seconds = '0'] =
-    /^(?:(\d+)h)?(?:(\d+)m)?(?:([\d.]+)s)?$/.exec(duration) ?? [];
-  return Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds);
 }

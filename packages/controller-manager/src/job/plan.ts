@@ -69,7 +69,7 @@ function trueCondition(job: CachedJob, ...types: readonly string[]): Cached<JobC
  */
 export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: number, nowText: string): JobPlan {
   const active = pods.filter(isPodActive);
-  const going = pods.filter((pod) => isTerminating(pod) && !isPodTerminal(pod));
+  const terminatingPods = pods.filter((pod) => isTerminating(pod) && !isPodTerminal(pod));
   const decided = decidedCondition(job);
   // A pod without the finalizer is already counted or no longer tracked.
   // Pods that are deleted once the Job's result is decided do not count as index failures.
@@ -103,9 +103,9 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const busy = new Set([...(indexes ?? []), ...(lost ?? []), ...active.map(indexOf)]);
   const last = lost === undefined ? new Map<number, CachedPod>() : lastFailures(job, tracked, busy);
   // If only finished pods are replaced, a terminating pod still counts.
-  const held = active.length + (replacesOnlyEnded(job) ? going.length : 0);
+  const held = active.length + (replacesOnlyEnded(job) ? terminatingPods.length : 0);
   const missing = remove.length > 0 ? 0 : Math.min(PODS_PER_PASS_MAX, Math.max(0, wanted - held));
-  if (replacesOnlyEnded(job)) for (const pod of going) busy.add(indexOf(pod));
+  if (replacesOnlyEnded(job)) for (const pod of terminatingPods) busy.add(indexOf(pod));
   const { create, waitMs } = newPods(job, pods, { busy, last, missing, nowMs });
 
   // The pods that are about to be deleted are counted in the next pass, when their deletion has been observed.
@@ -115,7 +115,7 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
     pods.filter((pod) => !isRemoved.has(pod)),
     { isFailing, isOver, kept },
   );
-  const isIdle = active.length + going.length === 0 && ledger.isSettled;
+  const isIdle = active.length + terminatingPods.length === 0 && ledger.isSettled;
   const deadlineMs = isOver ? undefined : msUntilDeadline(job, startTime, nowMs);
   const waits = [waitMs, deadlineMs].filter((ms) => ms !== undefined);
   return {
@@ -127,7 +127,7 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
       ...(startTime === undefined ? {} : { startTime }),
       ...withoutZeros({ active: active.length }),
       ready: active.filter(isPodReady).length,
-      terminating: going.length,
+      terminating: terminatingPods.length,
       ...withoutZeros({
         succeeded: indexes?.size ?? ledger.status.succeeded ?? 0,
         failed: ledger.status.failed ?? 0,

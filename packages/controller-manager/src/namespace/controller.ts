@@ -7,7 +7,7 @@
  *   NS-2  if a resource cannot be checked (its group fails discovery), the namespace stays
  *   NS-3  nothing but pods is deleted while a pod is left
  */
-import { Namespace, Pod, qualifiedResource, semanticEqual } from '@kubelab/api';
+import { isTerminating, Namespace, Pod, qualifiedResource, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { assert, rfc3339 } from '@kubelab/component-base';
 import { type Discovery, discover, type ServedType } from '../shared/discovery.ts';
@@ -25,9 +25,9 @@ const POD_GONE_DELAY_MS = 50;
 export function namespaceController({ client, informers, clock }: ControllerDeps): ControllerSpec {
   const namespaces = informers.of(Namespace);
   const pods = informers.of(Pod);
-  /** `going` has the uids of the namespaces that were already terminating when the discovery began. */
+  /** `terminating` has the uids of the namespaces that were already terminating when the discovery began. */
   let known:
-    | { readonly discovery: Discovery; readonly atMs: number; readonly going: ReadonlySet<string> }
+    | { readonly discovery: Discovery; readonly atMs: number; readonly terminating: ReadonlySet<string> }
     | undefined;
 
   return {
@@ -37,13 +37,14 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
       enqueueSelf(namespaces, enqueue);
       pods.addHandler({
         onDelete: ({ metadata: { namespace = '' } }) => {
-          if (isGoing(namespaces.get(namespace))) enqueue(namespace, POD_GONE_DELAY_MS);
+          if (namespaces.get(namespace)?.metadata.deletionTimestamp !== undefined)
+            enqueue(namespace, POD_GONE_DELAY_MS);
         },
       });
     },
     async reconcile(name, { log }) {
       const namespace = namespaces.get(name);
-      if (namespace === undefined || !isGoing(namespace)) return done;
+      if (namespace === undefined || !isTerminating(namespace)) return done;
       if (!(namespace.spec.finalizers ?? []).includes(FINALIZER)) return done;
 
       const report = await deleteContent(client, name, await discoveryFor(namespace));
@@ -63,15 +64,16 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
   /** A discovery result from before the namespace's deletion may lack kinds that the namespace contains (NS-1). */
   async function discoveryFor({ metadata }: Cached<Namespace>): Promise<Discovery> {
     const nowMs = clock.monotonic();
-    const isFresh = known?.going.has(metadata.uid) === true && nowMs - known.atMs < DISCOVERY_MAX_AGE_MS;
+    const isFresh =
+      known?.terminating.has(metadata.uid) === true && nowMs - known.atMs < DISCOVERY_MAX_AGE_MS;
     if (known === undefined || !isFresh || known.discovery.failures.length > 0) {
-      const going = new Set(
+      const terminating = new Set(
         namespaces
           .list()
-          .filter(isGoing)
+          .filter(isTerminating)
           .map((each) => each.metadata.uid),
       );
-      known = { discovery: await discover(client), atMs: nowMs, going };
+      known = { discovery: await discover(client), atMs: nowMs, terminating };
     }
     return known.discovery;
   }
@@ -94,13 +96,9 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
   }
 
   async function finalize(namespace: Cached<Namespace>): Promise<void> {
-    assert(isGoing(namespace), 'NS-1');
+    assert(isTerminating(namespace), 'NS-1');
     const finalizers = (namespace.spec.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
     const finalized = { ...namespace, spec: { ...namespace.spec, finalizers } };
     await client.update(Namespace, finalized, { subresource: 'finalize' });
   }
-}
-
-function isGoing(namespace: Cached<Namespace> | undefined): boolean {
-  return namespace?.metadata.deletionTimestamp !== undefined;
 }

@@ -31,7 +31,7 @@ export function nodeIpamController(
   };
   const sets = splitList(flags['cluster-cidr']).map((cidr) => new CidrSet(cidr, maskSizes[ipFamilyOf(cidr)]));
   /** Node → the assigned network, until the cache shows it. */
-  const justGiven = new Map<string, readonly string[]>();
+  const justAssigned = new Map<string, readonly string[]>();
 
   return {
     name: 'node-ipam',
@@ -41,7 +41,7 @@ export function nodeIpamController(
         onAdd: ({ metadata, spec }) => spec.podCIDR === undefined && enqueue(metadata.name),
         onUpdate: (_old, { metadata, spec }) => spec.podCIDR === undefined && enqueue(metadata.name),
         onDelete: ({ metadata }) => {
-          justGiven.delete(metadata.name);
+          justAssigned.delete(metadata.name);
           for (const node of nodes.list()) if (node.spec.podCIDR === undefined) enqueue(node.metadata.name);
         },
       });
@@ -49,12 +49,12 @@ export function nodeIpamController(
     async reconcile(name) {
       const node = nodes.get(name);
       if (node === undefined || (node.spec.podCIDR ?? '') !== '') return done; // IPAM-2
-      for (const [given] of justGiven) {
-        if ((nodes.get(given)?.spec.podCIDR ?? '') !== '') justGiven.delete(given);
+      for (const [given] of justAssigned) {
+        if ((nodes.get(given)?.spec.podCIDR ?? '') !== '') justAssigned.delete(given);
       }
-      if (justGiven.has(name)) return done;
+      if (justAssigned.has(name)) return done;
       const taken = new Set([
-        ...[...justGiven.values()].flat(),
+        ...[...justAssigned.values()].flat(),
         ...splitList(flags['service-cluster-ip-range']),
       ]);
       for (const { spec } of nodes.list())
@@ -70,9 +70,9 @@ export function nodeIpamController(
       // The patch has no resourceVersion, because others also write to a new Node. The API server rejects changes to a pod CIDR.
       const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR, podCIDRs } };
       // Reserve the CIDRs before the write, so that no concurrent pass chooses them.
-      justGiven.set(name, podCIDRs);
+      justAssigned.set(name, podCIDRs);
       await client.patch(Node, refOf(node), patch, { type: 'merge' }).catch((error: unknown) => {
-        justGiven.delete(name);
+        justAssigned.delete(name);
         throw error;
       });
       return done;

@@ -82,8 +82,8 @@ export function nodeLifecycleController(
           enqueue(node.metadata.name);
         },
         onUpdate: (old, node) => {
-          const isSignOfLife = heartbeat(old) !== heartbeat(node);
-          heartbeats.record(node.metadata.name, clock.monotonic(), isSignOfLife);
+          const isHeartbeat = heartbeat(old) !== heartbeat(node);
+          heartbeats.record(node.metadata.name, clock.monotonic(), isHeartbeat);
           enqueue(node.metadata.name);
           if (readiness(old) !== readiness(node) || zoneOf(old) !== zoneOf(node)) wakeZonesOnChange(enqueue);
         },
@@ -101,11 +101,11 @@ export function nodeLifecycleController(
       // Every node renews its lease every few seconds. Renewals are recorded without starting a pass.
       const renewed = (
         lease: { readonly metadata: { readonly name: string; readonly namespace?: string | undefined } },
-        isSignOfLife: boolean,
+        isHeartbeat: boolean,
       ) => {
         const { name, namespace } = lease.metadata;
         if (namespace === LEASE_NAMESPACE && nodes.get(name) !== undefined) {
-          if (heartbeats.record(name, clock.monotonic(), isSignOfLife)) enqueue(name);
+          if (heartbeats.record(name, clock.monotonic(), isHeartbeat)) enqueue(name);
         } else heartbeats.recordContact(clock.monotonic());
       };
       // An existing lease is not a heartbeat, because its last renewal may be arbitrarily old.

@@ -58,10 +58,10 @@ export class NodeHeartbeats {
   }
 
   /**
-   * Records that the node was seen. `isSignOfLife` is true if its lease or heartbeat has changed. Returns true for the first
+   * Records that the node was seen. `isHeartbeat` is true if its lease or heartbeat has changed. Returns true for the first
    * heartbeat, after which the shorter grace period applies.
    */
-  record(node: string, nowMs: number, isSignOfLife: boolean): boolean {
+  record(node: string, nowMs: number, isHeartbeat: boolean): boolean {
     this.recordContact(nowMs);
     const known = this.#nodes.get(node);
     if (known === undefined) {
@@ -73,7 +73,7 @@ export class NodeHeartbeats {
       });
       return false;
     }
-    if (!isSignOfLife) return false;
+    if (!isHeartbeat) return false;
     if (nowMs - this.#lastNodeMs > this.graceMs(node, nowMs) / 2) this.#outageEndMs = nowMs;
     this.#lastNodeMs = nowMs;
     const isFirst = !known.isKnownAlive;
@@ -81,9 +81,10 @@ export class NodeHeartbeats {
     const graceMs = this.graceMs(node, nowMs);
     // Ignore a pause in which only this node was down, because it says nothing about normal heartbeat intervals. In contrast, a slow
     // node is late every time, and on a slow machine the other nodes are late too.
-    const wasAloneAway =
+    const wasOnlyOneDown =
       pauseMs > graceMs && known.lastPauseMs <= graceMs / 2 && this.msSinceOutage(nowMs) >= pauseMs;
-    if (!isFirst && !wasAloneAway && pauseMs <= PAUSES_PER_GRACE * graceMs) known.pauses.add(pauseMs, nowMs);
+    if (!isFirst && !wasOnlyOneDown && pauseMs <= PAUSES_PER_GRACE * graceMs)
+      known.pauses.add(pauseMs, nowMs);
     known.lastMs = nowMs;
     known.lastPauseMs = isFirst ? 0 : pauseMs;
     known.isKnownAlive = true;

@@ -139,7 +139,7 @@ export function persistentVolumeBinder(
 
   async function reconcileClaim(claim: CachedClaim): Promise<Result> {
     const plan = planClaim(claim, view);
-    if (!binds && (plan.do !== 'provision' || !isAskedOfUs(claim, plan.storageClass))) return done;
+    if (!binds && (plan.do !== 'provision' || !isOursToProvision(claim, plan.storageClass))) return done;
     switch (plan.do) {
       case 'bind':
         await bind(claim, plan.volume);
@@ -263,7 +263,7 @@ export function persistentVolumeBinder(
     if (made !== undefined) tell(claim, { type: 'Normal', reason: 'ProvisioningSucceeded', message });
   }
 
-  function isAskedOfUs(claim: CachedClaim, { provisioner }: CachedClass): boolean {
+  function isOursToProvision(claim: CachedClaim, { provisioner }: CachedClass): boolean {
     const isAsked = claim.metadata.annotations?.[PROVISIONER] === provisioner;
     return isAsked && driverFor(provisioner, () => pods.list()) !== undefined;
   }

@@ -24,7 +24,7 @@ export function serviceLoadBalancerController(
   const ranges = splitList(range).map((text) => new AddressRange(text));
   const isOurs = (address: string) => ranges.some((one) => one.has(address));
   /** Service → the assigned address, until the cache shows it. */
-  const justGiven = new Map<string, readonly string[]>();
+  const justAssigned = new Map<string, readonly string[]>();
 
   return {
     name: 'service-lb',
@@ -36,7 +36,7 @@ export function serviceLoadBalancerController(
           (isBalanced(service) || addressesOf(service).length > 0) && enqueue(objectKey(service)),
         onUpdate: (old, service) => (isBalanced(service) || isBalanced(old)) && enqueue(objectKey(service)),
         onDelete(service) {
-          justGiven.delete(objectKey(service));
+          justAssigned.delete(objectKey(service));
           if (!isBalanced(service)) return;
           for (const other of services.list())
             if (isBalanced(other) && addressesOf(other).length === 0) enqueue(objectKey(other));
@@ -47,7 +47,7 @@ export function serviceLoadBalancerController(
       const service = services.get(key);
       if (service === undefined) return done;
       const current = addressesOf(service);
-      if (current.length > 0 || !isBalanced(service)) justGiven.delete(key);
+      if (current.length > 0 || !isBalanced(service)) justAssigned.delete(key);
       if (!isBalanced(service)) {
         if (current.some(isOurs)) await publish(service, []);
         return done;
@@ -63,9 +63,9 @@ export function serviceLoadBalancerController(
         ),
       ); // LBA-2
       if (current.length === families.length && !kept.includes(undefined)) return done;
-      if (justGiven.has(key)) return done;
+      if (justAssigned.has(key)) return done;
       const taken = new Set([
-        ...[...justGiven.values()].flat(),
+        ...[...justAssigned.values()].flat(),
         ...services.list().flatMap((other) => (objectKey(other) === key ? [] : addressesOf(other))),
       ]);
       const given: string[] = [];
@@ -87,7 +87,7 @@ export function serviceLoadBalancerController(
         service,
         given.map((ip) => ({ ip, ipMode: 'VIP' })),
       );
-      justGiven.set(key, given);
+      justAssigned.set(key, given);
       events.event(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
       return done;
     },

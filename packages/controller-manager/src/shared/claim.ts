@@ -28,15 +28,15 @@ export function planClaim<T extends Cached<KubeObject>>(
   matches: (object: T) => boolean,
 ): ClaimPlan<T> {
   const plan: ClaimPlan<T> = { owned: [], toAdopt: [], toRelease: [] };
-  const ownerIsGoing = owner.metadata.deletionTimestamp !== undefined;
+  const isOwnerDeleted = owner.metadata.deletionTimestamp !== undefined;
   for (const object of candidates) {
-    const isGoing = object.metadata.deletionTimestamp !== undefined;
+    const isDeleted = object.metadata.deletionTimestamp !== undefined;
     const controller = controllerOf(object);
     if (controller !== undefined) {
       if (controller.uid !== owner.metadata.uid) continue;
       if (matches(object)) plan.owned.push(object);
-      else if (!isGoing && !ownerIsGoing) plan.toRelease.push(object);
-    } else if (matches(object) && !isGoing && !ownerIsGoing) {
+      else if (!isDeleted && !isOwnerDeleted) plan.toRelease.push(object);
+    } else if (matches(object) && !isDeleted && !isOwnerDeleted) {
       plan.toAdopt.push(object);
     }
   }

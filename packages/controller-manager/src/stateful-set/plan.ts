@@ -47,14 +47,14 @@ export function planStatefulSet(
     else if (isHealthy(pod)) continue;
     if (inOrder) return assertOneAtATime(plan);
   }
-  const lowestUnwell = surplus.findLast((pod) => !isHealthy(pod));
+  const lowestUnhealthy = surplus.findLast((pod) => !isHealthy(pod));
   for (const pod of surplus) {
     if (isTerminating(pod)) {
       if (inOrder) return assertOneAtATime(plan);
       continue;
     }
     // If several pods are unhealthy, only the one with the lowest ordinal may be deleted. Until then the scale-down is blocked.
-    if (inOrder && !isHealthy(pod) && pod !== lowestUnwell) return assertOneAtATime(plan);
+    if (inOrder && !isHealthy(pod) && pod !== lowestUnhealthy) return assertOneAtATime(plan);
     plan.remove.push(pod);
     if (inOrder) return assertOneAtATime(plan);
   }

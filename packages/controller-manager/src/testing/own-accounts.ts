@@ -80,7 +80,7 @@ const claimSpec = {
 };
 const until = (what: string, check: () => Promise<boolean>) => eventually(what, check, 60_000, 100);
 
-export async function playWorkloads(client: KubeClient): Promise<void> {
+export async function runWorkloads(client: KubeClient): Promise<void> {
   const all = async <T extends KubeObject>(type: ResourceType<T>, labelSelector?: string) =>
     (await client.list(type, { labelSelector, ...(type.namespaced && { namespace }) })).items;
   const isGone = (type: ResourceType, name: string) =>

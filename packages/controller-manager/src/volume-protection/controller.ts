@@ -5,6 +5,7 @@
  * Writes: finalizers of persistentvolumeclaims, persistentvolumes, volumeattributesclasses.
  */
 import {
+  isTerminating,
   type KubeObject,
   PersistentVolume,
   PersistentVolumeClaim,
@@ -33,13 +34,13 @@ export function claimProtectionController({ client, informers }: ControllerDeps)
       onAny(pods, (pod) => {
         for (const name of claimNamesOf(pod)) {
           const key = `${pod.metadata.namespace}/${name}`;
-          if (isGoing(claims.get(key))) enqueue(key);
+          if (claims.get(key)?.metadata.deletionTimestamp !== undefined) enqueue(key);
         }
       });
     },
     async reconcile(key) {
       const claim = claims.get(key);
-      if (claim === undefined || !isGoing(claim) || !isProtected(claim, CLAIM_FINALIZER)) return done;
+      if (claim === undefined || !isTerminating(claim) || !isProtected(claim, CLAIM_FINALIZER)) return done;
       const { namespace = '', name } = claim.metadata;
       const uses = (pod: Cached<Pod>) => isUser(pod, name);
       if (pods.byNamespace(namespace).some(uses)) return done;
@@ -59,7 +60,8 @@ export function volumeProtectionController({ client, informers }: ControllerDeps
     watch: (enqueue) => enqueueSelf(volumes, enqueue),
     async reconcile(key) {
       const volume = volumes.get(key);
-      if (volume === undefined || !isGoing(volume) || !isProtected(volume, VOLUME_FINALIZER)) return done;
+      if (volume === undefined || !isTerminating(volume) || !isProtected(volume, VOLUME_FINALIZER))
+        return done;
       if (volume.status?.phase !== 'Bound') await release(client, PersistentVolume, volume, VOLUME_FINALIZER);
       return done;
     },
@@ -77,7 +79,7 @@ export function attributesClassProtectionController({ client, informers }: Contr
     watch(enqueue) {
       enqueueSelf(classes, enqueue);
       const wake = () => {
-        for (const each of classes.list()) if (isGoing(each)) enqueue(each.metadata.name);
+        for (const each of classes.list()) if (isTerminating(each)) enqueue(each.metadata.name);
       };
       onAny(claims, wake);
       onAny(volumes, wake);
@@ -86,7 +88,7 @@ export function attributesClassProtectionController({ client, informers }: Contr
       const found = classes.get(name);
       if (found === undefined) return done;
       const has = isProtected(found, CLASS_FINALIZER);
-      if (!isGoing(found) && !has) {
+      if (!isTerminating(found) && !has) {
         const finalizers = [...(found.metadata.finalizers ?? []), CLASS_FINALIZER];
         await ifThere(() =>
           client.update(VolumeAttributesClass, { ...found, metadata: { ...found.metadata, finalizers } }),
@@ -103,7 +105,7 @@ export function attributesClassProtectionController({ client, informers }: Contr
               status?.modifyVolumeStatus?.targetVolumeAttributesClassName,
             ].includes(name),
           );
-      if (isGoing(found) && has && !isUsed)
+      if (isTerminating(found) && has && !isUsed)
         await release(client, VolumeAttributesClass, found, CLASS_FINALIZER);
       return done;
     },
@@ -119,12 +121,8 @@ function isUser(pod: Cached<Pod>, claim: string): boolean {
   // A kubelet starts no pod with a claim that is being deleted.
   if (!spec.nodeName) return false;
   const isNamed = spec.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === claim) === true;
-  const isShutDown = isGoing(pod) && metadata.deletionGracePeriodSeconds === 0;
+  const isShutDown = isTerminating(pod) && metadata.deletionGracePeriodSeconds === 0;
   return isNamed || (!isShutDown && claimNamesOf(pod).includes(claim));
-}
-
-function isGoing(object: Cached<KubeObject> | undefined): boolean {
-  return object?.metadata.deletionTimestamp !== undefined;
 }
 
 function isProtected({ metadata }: Cached<KubeObject>, finalizer: string): boolean {

@@ -1,5 +1,5 @@
 import { addressOf, type IpvsSettings, isWithin, type VirtualServer } from './ipvs.ts';
-import { filterChains, MASQUERADE, postrouting, wordsOf } from './nftables.ts';
+import { filterChains, MASQUERADE, postrouting, keywordsOf } from './nftables.ts';
 import { type RuleSet, setOfKeys } from './ruleset.ts';
 
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
@@ -14,7 +14,7 @@ export function compileIpvsRules(
   settings: IpvsSettings,
 ): RuleSet {
   const { clusterCidr, serviceCidr, nodeNetworks, bridgeBypass } = settings;
-  const { ip, type } = wordsOf(settings);
+  const { ip, type } = keywordsOf(settings);
   const destination = `${ip} daddr . meta l4proto . th dport`;
   const keyOf = ({ address, service, port }: VirtualServer) => `${address} . ${service.protocol} . ${port}`;
   const setOf = (some: readonly VirtualServer[]) =>

@@ -1,13 +1,6 @@
-import {
-  formatIp,
-  hostPort,
-  type IpFamily,
-  isInNetwork,
-  parseIp,
-  parseNetwork,
-} from '@kubelab/component-base/ip';
+import { type IpFamily, isInNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
 import type { ProxySettings } from './nftables.ts';
-import type { ServicePort, Target } from './services.ts';
+import { canonicalAddress, endpointKey, type ServicePort, type Target } from './services.ts';
 
 export interface IpvsSettings extends ProxySettings {
   readonly scheduler: string;
@@ -32,7 +25,7 @@ export function virtualServers(
   const servers = new Map<string, VirtualServer>();
   for (const service of ports) {
     const add = (kind: VirtualServer['kind'], address: string, port: number, targets: readonly Target[]) =>
-      servers.set(`--${service.protocol}-service ${place({ address, port })}`, {
+      servers.set(`--${service.protocol}-service ${endpointKey({ address, port })}`, {
         kind,
         address,
         port,
@@ -62,7 +55,7 @@ export function boundAddresses(
     if (service.balancerAddresses?.includes(address) !== true) return !isWithin(nodeNetworks, address);
     return !nodeNetworks.some((network) => addressOf(network) === address);
   };
-  return new Set([...servers].filter(isBound).map(({ address }) => canonical(address)));
+  return new Set([...servers].filter(isBound).map(({ address }) => canonicalAddress(address)));
 }
 
 export function isWithin(networks: readonly string[], address: string): boolean {
@@ -120,7 +113,7 @@ export function ipvsScript(
       lines.push(`--${old === undefined ? 'add' : 'edit'}-service ${name} ${options}`);
     const weigh = (verb: string, real: string, weight: number) =>
       lines.push(`--${verb}-server ${name} --real-server ${real} --masquerading --weight ${weight}`);
-    const reals = new Set(targets.map(place));
+    const reals = new Set(targets.map(endpointKey));
     for (const real of reals) {
       const weight = old?.realServers.get(real)?.weight;
       if (weight !== 1) weigh(weight === undefined ? 'add' : 'edit', real, 1);
@@ -140,14 +133,4 @@ function optionsOf(scheduler: string, affinitySeconds: number | string | undefin
   // As upstream, Maglev hashing takes the client's port into account.
   const flags = scheduler === 'mh' ? ' --sched-flags mh-port' : '';
   return `--scheduler ${scheduler}${flags}${affinitySeconds === undefined ? '' : ` -p ${affinitySeconds}`}`;
-}
-
-function place({ address, port }: Target): string {
-  return hostPort(canonical(address), port);
-}
-
-/** An IPv6 address has many spellings, and the kernel lists it in one of them. */
-function canonical(address: string): string {
-  const ip = address.includes(':') ? parseIp(address) : undefined;
-  return ip === undefined ? address : formatIp(ip);
 }

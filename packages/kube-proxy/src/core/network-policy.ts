@@ -7,7 +7,7 @@ import {
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
-import { shortHash, wordsOf } from './nftables.ts';
+import { shortHash, keywordsOf } from './nftables.ts';
 import { EMPTY, type MapSpec, type RuleSet, setOfKeys } from './ruleset.ts';
 
 export const POLICY_TABLE = 'ip kube-network-policies';
@@ -72,7 +72,7 @@ class PolicyCompiler {
 
   constructor({ pods, namespaces, nodeName, family = 'IPv4', ...input }: PolicyInput) {
     this.#family = family;
-    ({ ip: this.#ip, type: this.#type } = wordsOf({ family }));
+    ({ ip: this.#ip, type: this.#type } = keywordsOf({ family }));
     const dnsAddresses = input.dnsAddresses.filter((address) => ipFamilyOf(address) === family);
     const dns = dnsAddresses.map((address) => ({
       namespace: 'kube-system',

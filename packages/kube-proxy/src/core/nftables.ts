@@ -24,7 +24,7 @@ const MARK = '0x4000';
 export const MASQUERADE = `meta mark set meta mark or ${MARK}`;
 
 /** The nftables keywords for an address family. */
-export function wordsOf({ family }: Pick<ProxySettings, 'family'>) {
+export function keywordsOf({ family }: Pick<ProxySettings, 'family'>) {
   return family === 'IPv6' ? { ip: 'ip6', type: 'ipv6_addr' } : { ip: 'ip', type: 'ipv4_addr' };
 }
 
@@ -58,7 +58,7 @@ export function compileRules(ports: readonly ServicePort[], settings: ProxySetti
     for (const key of rules.refusedNodePorts) refusedNodePorts.set(key, '');
     for (const address of rules.endpoints) itself.set(`${address} . ${address}`, '');
   }
-  const { type } = wordsOf(settings);
+  const { type } = keywordsOf(settings);
   const byAddressType = `${type} . inet_proto . inet_service`;
   const byPortType = 'inet_proto . inet_service';
   const maps = new Map<string, MapSpec>([
@@ -116,7 +116,7 @@ function compilePort(port: ServicePort, settings: ProxySettings): PortRules {
 }
 
 function baseChains(settings: ProxySettings): [string, string[]][] {
-  const { ip } = wordsOf(settings);
+  const { ip } = keywordsOf(settings);
   return [
     [
       'services',
@@ -144,7 +144,7 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
 
 /** Masquerades marked packets, and those of the set `itself`. */
 export function postrouting(settings: ProxySettings): string[] {
-  const { ip } = wordsOf(settings);
+  const { ip } = keywordsOf(settings);
   return [
     'type nat hook postrouting priority 100;',
     // Masquerade hairpin traffic: a pod that reaches itself through a Service would drop packets from its own address.
@@ -164,7 +164,7 @@ export const filterChains: readonly [string, string[]][] = [
 
 /** A connection from outside the pod network is masqueraded, so that its reply returns through this node. */
 function serviceRules(port: ServicePort, name: string, settings: ProxySettings): string[] {
-  const { ip } = wordsOf(settings);
+  const { ip } = keywordsOf(settings);
   return [
     `${ip} saddr != ${settings.clusterCidr} ${MASQUERADE}`,
     ...spread(port.internal, name, port, settings),
@@ -182,7 +182,7 @@ function addExternal(
   port: ServicePort,
   settings: ProxySettings,
 ): void {
-  const { ip } = wordsOf(settings);
+  const { ip } = keywordsOf(settings);
   if (port.sourceRanges !== undefined)
     chains.set(`fw-${name}`, [`${ip} saddr { ${port.sourceRanges.join(', ')} } goto ext-${name}`, 'drop']);
   if (!port.keepsSource) {
@@ -208,7 +208,7 @@ function spread(
   { affinitySeconds, protocol }: ServicePort,
   settings: ProxySettings,
 ): string[] {
-  const { ip } = wordsOf(settings);
+  const { ip } = keywordsOf(settings);
   if (affinitySeconds === undefined) return [...bypassRules(settings), toRandomTarget(targets, protocol, ip)];
   const sticky = targets.map(
     (target) =>
@@ -236,7 +236,7 @@ function addTarget(
   settings: ProxySettings,
 ): void {
   if (affinitySeconds === undefined) return;
-  const { ip, type } = wordsOf(settings);
+  const { ip, type } = keywordsOf(settings);
   const set = affinitySet(name, target, affinitySeconds);
   sets.set(set, `type ${type}; flags dynamic,timeout; timeout ${affinitySeconds}s;`);
   chains.set(targetChain(name, target), [
@@ -247,7 +247,9 @@ function addTarget(
 }
 
 function bypassRules(settings: ProxySettings): string[] {
-  return settings.bridgeBypass ? [`${wordsOf(settings).ip} saddr ${settings.clusterCidr} ${MASQUERADE}`] : [];
+  return settings.bridgeBypass
+    ? [`${keywordsOf(settings).ip} saddr ${settings.clusterCidr} ${MASQUERADE}`]
+    : [];
 }
 
 function targetChain(name: string, { address, port }: Target): string {

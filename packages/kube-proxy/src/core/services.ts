@@ -7,7 +7,7 @@ import {
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
+import { formatIp, hostPort, type IpFamily, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 
 /** A port of a Service with its endpoints, which each proxy mode turns into rules. Pure data. */
 export interface ServicePort {
@@ -265,4 +265,14 @@ export function hostNetwork(address: string): string {
 
 export function distinctTargets(targets: readonly Target[]): Target[] {
   return [...new Map(targets.map((target) => [`${target.address}:${target.port}`, target])).values()];
+}
+
+/** An IPv6 address can be written in several ways. This is the one that the kernel lists. */
+export function canonicalAddress(address: string): string {
+  const ip = address.includes(':') ? parseIp(address) : undefined;
+  return ip === undefined ? address : formatIp(ip);
+}
+
+export function endpointKey({ address, port }: Target): string {
+  return hostPort(canonicalAddress(address), port);
 }

@@ -1,5 +1,4 @@
-import { formatIp, hostPort, parseIp } from '@kubelab/component-base/ip';
-import type { ServicePort, Target } from './services.ts';
+import { endpointKey, type ServicePort, type Target } from './services.ts';
 
 /** A UDP flow in the kernel's connection tracking. */
 export interface UdpFlow {
@@ -22,7 +21,7 @@ export function changedUdp(before: readonly ServicePort[], after: readonly Servi
   for (const port of fresh)
     for (const key of destinationsOf(port))
       for (const target of [...port.internal, ...port.external, ...port.everywhere])
-        changed.get(key)?.add(keyOf(target));
+        changed.get(key)?.add(endpointKey(target));
   return changed;
 }
 
@@ -36,20 +35,14 @@ export function staleFlows(listing: string, endpoints: UdpEndpoints): UdpFlow[] 
   for (const [, address = '', port = '', replyAddress = '', replyPort] of entries) {
     const destination = { address, port: Number(port) };
     const endpoint = { address: replyAddress, port: Number(replyPort) };
-    const allowed = endpoints.get(keyOf(destination)) ?? endpoints.get(port);
-    if (allowed?.has(keyOf(endpoint)) === false)
-      stale.set(`${keyOf(destination)} ${keyOf(endpoint)}`, { destination, endpoint });
+    const allowed = endpoints.get(endpointKey(destination)) ?? endpoints.get(port);
+    if (allowed?.has(endpointKey(endpoint)) === false)
+      stale.set(`${endpointKey(destination)} ${endpointKey(endpoint)}`, { destination, endpoint });
   }
   return [...stale.values()];
 }
 
 function destinationsOf({ addresses, externalAddresses, port, nodePort }: ServicePort): string[] {
-  const keys = [...addresses, ...externalAddresses].map((address) => keyOf({ address, port }));
+  const keys = [...addresses, ...externalAddresses].map((address) => endpointKey({ address, port }));
   return nodePort === undefined ? keys : [...keys, String(nodePort)];
-}
-
-/** An IPv6 address can be written in several ways. */
-function keyOf({ address, port }: Target): string {
-  const ip = address.includes(':') ? parseIp(address) : undefined;
-  return hostPort(ip === undefined ? address : formatIp(ip), port);
 }

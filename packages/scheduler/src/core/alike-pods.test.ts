@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@kubelab/component-base';
 import { buildProfile } from '../profile.ts';
-import { clusterOf, node, pod, type PodWords } from '../testing/fixtures.ts';
+import { clusterOf, node, pod, type PodOptions } from '../testing/fixtures.ts';
 import { rememberingResults } from './alike-pods.ts';
 import { SchedulerCache } from './cache.ts';
 import type { Profile } from './framework.ts';
@@ -20,7 +20,7 @@ const affinityTo = (zone: string) => [
 ];
 const TAINTS = [[], [], [{ key: 'x', effect: 'NoSchedule' }], [{ key: 'x', effect: 'PreferNoSchedule' }]];
 /** Each entry changes one input of a plugin, so that a plugin whose `dependsOn` omits it returns a stale result. */
-const CHANGES: readonly PodWords[] = [
+const CHANGES: readonly PodOptions[] = [
   ...['0', '100m', '500m', '1500m'].map((cpu) => ({ cpu })),
   ...['0', '1Gi', '3Gi'].map((memory) => ({ memory })),
   ...[{}, { 'example.com/gpu': '1' }, { 'ephemeral-storage': '60Gi' }].map((requests) => ({ requests })),
@@ -46,7 +46,7 @@ test('a profile that caches results gives the same verdicts and scores as one th
           spec: { taints: pick(TAINTS) },
         }),
       );
-    let words: PodWords = {};
+    let words: PodOptions = {};
     for (let step = 0; step < 300; step++) {
       const [name, earlier] = [`n${random.int(8)}`, `p${random.int(step + 1)}`];
       const change = pick(CHANGES);

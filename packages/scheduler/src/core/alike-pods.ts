@@ -42,12 +42,12 @@ type Judge<T> = (node: NodeInfo) => T;
 
 function createMemory<T>(): (needs: unknown, cluster: ClusterView, judge: Judge<T>) => Judge<T> {
   // Both lists are indexed by node position. A result is only valid for the node state stored with it, so nodes may be reordered.
-  let last = { likeness: '', states: [] as (object | undefined)[], results: [] as (T | undefined)[] };
+  let last = { inputKey: '', states: [] as (object | undefined)[], results: [] as (T | undefined)[] };
   return (needs, { nodes }, judge) => {
     if (needs === undefined) return judge;
-    const likeness = JSON.stringify(needs);
-    if (likeness !== last.likeness || nodes.length > last.states.length)
-      last = { likeness, states: nodes.map(() => undefined), results: nodes.map(() => undefined) };
+    const inputKey = JSON.stringify(needs);
+    if (inputKey !== last.inputKey || nodes.length > last.states.length)
+      last = { inputKey, states: nodes.map(() => undefined), results: nodes.map(() => undefined) };
     const { states, results } = last;
     return (node) => {
       const { position, state } = node;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pod, type PodWords } from '../testing/fixtures.ts';
+import { pod, type PodOptions } from '../testing/fixtures.ts';
 import type { ClusterEvent } from './framework.ts';
 import { SchedulingQueue } from './queue.ts';
 
@@ -15,7 +15,7 @@ function setUp() {
     backoffMaxMs: 10_000,
     wakesOn: (plugin) => WAKES[plugin] ?? [],
   });
-  const add = (name: string, words: PodWords = {}) => queue.add(pod(name, words).pod);
+  const add = (name: string, words: PodOptions = {}) => queue.add(pod(name, words).pod);
   const pop = (nowMs = 0) => {
     const queued = queue.pop(nowMs);
     assert.ok(queued !== undefined, 'something to do');

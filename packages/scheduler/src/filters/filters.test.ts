@@ -12,7 +12,7 @@ import type {
   TopologySpreadConstraint,
 } from '@kubelab/api';
 import type { PodInfo } from '../core/pod-info.ts';
-import { node, pod, type PodWords } from '../testing/fixtures.ts';
+import { node, pod, type PodOptions } from '../testing/fixtures.ts';
 import { type Placed, run } from '../testing/run-filter.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 import { nodeAffinity } from './node-affinity.ts';
@@ -94,7 +94,7 @@ describe('NodeAffinity', () => {
     [node('b', { labels: { zone: 'y', cores: '16' } })],
     [node('c')],
   ];
-  const required = (...nodeSelectorTerms: object[]): PodWords => ({
+  const required = (...nodeSelectorTerms: object[]): PodOptions => ({
     spec: {
       affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
     },
@@ -102,7 +102,7 @@ describe('NodeAffinity', () => {
   const term = (key: string, operator: string, ...values: string[]) => ({
     matchExpressions: [{ key, operator, values }],
   });
-  const cases: [string, PodWords, string][] = [
+  const cases: [string, PodOptions, string][] = [
     ['without affinity all nodes fit', {}, ''],
     ['nodeSelector', { spec: { nodeSelector: { zone: 'x' } } }, 'b c'],
     ['In', required(term('zone', 'In', 'x', 'z')), 'b c'],
@@ -258,7 +258,7 @@ describe('PodTopologySpread', () => {
     node(name, zone === undefined ? {} : { labels: { zone } }),
     ...pods,
   ];
-  const spread = (more: Partial<TopologySpreadConstraint> = {}, words: PodWords = {}) => {
+  const spread = (more: Partial<TopologySpreadConstraint> = {}, words: PodOptions = {}) => {
     const constraint = {
       topologyKey: 'zone',
       maxSkew: 1,
@@ -332,7 +332,11 @@ describe('InterPodAffinity', () => {
     labelSelector: { matchLabels: { app } },
     ...more,
   });
-  const affine = (kind: 'podAffinity' | 'podAntiAffinity', terms: PodAffinityTerm[], words: PodWords = {}) =>
+  const affine = (
+    kind: 'podAffinity' | 'podAntiAffinity',
+    terms: PodAffinityTerm[],
+    words: PodOptions = {},
+  ) =>
     pod('p', {
       ...words,
       spec: { affinity: { [kind]: { requiredDuringSchedulingIgnoredDuringExecution: terms } } },

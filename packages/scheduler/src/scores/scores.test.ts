@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { labelSetMatcher, type Node, type TopologySpreadConstraint } from '@kubelab/api';
 import type { ClusterObjects, ScorePlugin } from '../core/framework.ts';
 import type { PodInfo } from '../core/pod-info.ts';
-import { clusterOf, node, pod, type PodWords } from '../testing/fixtures.ts';
+import { clusterOf, node, pod, type PodOptions } from '../testing/fixtures.ts';
 import { balancedAllocation } from './balanced-allocation.ts';
 import { imageLocality } from './image-locality.ts';
 import { interPodAffinityScore } from './inter-pod-affinity.ts';
@@ -132,7 +132,7 @@ describe('PodTopologySpread', () => {
 });
 
 describe('InterPodAffinity', () => {
-  const preferred = (kind: 'podAffinity' | 'podAntiAffinity', app: string): PodWords => ({
+  const preferred = (kind: 'podAffinity' | 'podAntiAffinity', app: string): PodOptions => ({
     spec: {
       affinity: {
         [kind]: {

@@ -4,7 +4,7 @@ import type { ClusterObjects, ClusterView } from '../core/framework.ts';
 import { NodeInfo } from '../core/node-info.ts';
 import { type PodInfo, podInfoOf } from '../core/pod-info.ts';
 
-export interface NodeWords {
+export interface NodeOptions {
   readonly cpu?: string;
   readonly memory?: string;
   readonly pods?: string;
@@ -14,7 +14,7 @@ export interface NodeWords {
   readonly extra?: Record<string, string>;
 }
 
-export function newNode(name: string, words: NodeWords = {}): NewObject<Node> {
+export function newNode(name: string, words: NodeOptions = {}): NewObject<Node> {
   const { cpu = '4', memory = '8Gi', pods = '110', labels, spec = {}, images = {}, extra } = words;
   const allocatable = { cpu, memory, pods, 'ephemeral-storage': '100Gi', ...extra };
   return {
@@ -28,7 +28,7 @@ export function newNode(name: string, words: NodeWords = {}): NewObject<Node> {
   };
 }
 
-export interface PodWords {
+export interface PodOptions {
   readonly cpu?: string;
   readonly memory?: string;
   readonly requests?: Record<string, string>;
@@ -41,7 +41,7 @@ export interface PodWords {
   readonly status?: NonNullable<Pod['status']>;
 }
 
-export function newPod(name: string, words: PodWords = {}): NewObject<Pod> {
+export function newPod(name: string, words: PodOptions = {}): NewObject<Pod> {
   const {
     cpu,
     memory,
@@ -70,12 +70,12 @@ export function newPod(name: string, words: PodWords = {}): NewObject<Pod> {
   };
 }
 
-export function node(name: string, words: NodeWords = {}): Node {
+export function node(name: string, words: NodeOptions = {}): Node {
   const made = newNode(name, words);
   return complete(made, `uid-${name}`) as Node;
 }
 
-export function pod(name: string, words: PodWords = {}): PodInfo {
+export function pod(name: string, words: PodOptions = {}): PodInfo {
   const made = newPod(name, words);
   return podInfoOf(complete(made, `uid-${name}`) as Pod);
 }

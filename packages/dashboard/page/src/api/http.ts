@@ -25,7 +25,7 @@ const TOKEN_ENDED =
 
 /** Called when the session has expired, so that the page can ask for a new key. */
 let onNoKey = () => {};
-export function whenVisitEnds(act: () => void): void {
+export function onSessionExpired(act: () => void): void {
   onNoKey = act;
 }
 

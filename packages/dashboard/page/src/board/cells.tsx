@@ -2,7 +2,7 @@ import { memo } from 'preact/compat';
 import { podState } from '../../../src/core/pod-state.ts';
 import { workloadOf } from '../../../src/core/workloads.ts';
 import type { PodObject } from './types.ts';
-import { useLingering } from './use-lingering.ts';
+import { useExitAnimation } from './use-lingering.ts';
 
 interface CellsProps {
   readonly pods: readonly PodObject[];
@@ -14,7 +14,7 @@ interface CellsProps {
 const uidOf = (pod: PodObject) => pod.metadata.uid ?? pod.metadata.name;
 
 export function Cells({ pods, hasNames, lit, onPick }: CellsProps) {
-  const shown = useLingering(pods, uidOf);
+  const shown = useExitAnimation(pods, uidOf);
   return (
     <div class="cells">
       {shown.map(({ item, isGone, isNew }) => (

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-export interface Lingering<T> {
+export interface AnimatedItem<T> {
   readonly item: T;
   readonly isGone: boolean;
   /** True if the item was added after the first rendering, so that its arrival is animated. */
@@ -10,7 +10,10 @@ export interface Lingering<T> {
 const LINGER_MS = 260;
 
 /** The items, plus those removed a moment ago, so that their removal can be animated. */
-export function useLingering<T>(items: readonly T[], keyOf: (item: T) => string): readonly Lingering<T>[] {
+export function useExitAnimation<T>(
+  items: readonly T[],
+  keyOf: (item: T) => string,
+): readonly AnimatedItem<T>[] {
   const last = useRef<readonly T[]>(items);
   const first = useRef(new Set(items.map(keyOf)));
   const [gone, setGone] = useState<readonly T[]>([]);

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, asApiError, askJson, whenVisitEnds } from '../api/http.ts';
+import { ApiError, asApiError, askJson, onSessionExpired } from '../api/http.ts';
 import { followLab, lab } from '../api/lab.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
@@ -16,7 +16,7 @@ import { Gate } from './gate.tsx';
 import { Menu } from './menu.tsx';
 import { Notices } from './notices.tsx';
 import { link, route } from './route.ts';
-import { turnTheme } from './theme.ts';
+import { toggleTheme } from './theme.ts';
 
 export interface Session {
   readonly lab: string;
@@ -37,7 +37,7 @@ export function App() {
   const [session, setSession] = useState<Session | undefined>();
   const [problem, setProblem] = useState<ApiError | undefined>();
   useEffect(() => {
-    whenVisitEnds(() => setProblem(new ApiError(401, undefined, '')));
+    onSessionExpired(() => setProblem(new ApiError(401, undefined, '')));
     const enter = () =>
       askJson<Session>('/session').then(
         (found) => {
@@ -79,7 +79,7 @@ function Shell({ session, onSession }: { session: Session; onSession: (next: Ses
           ))}
         </nav>
         <div class="rest">
-          <Button class="is-quiet" onClick={turnTheme} aria-label="Switch between dark and light theme">
+          <Button class="is-quiet" onClick={toggleTheme} aria-label="Switch between dark and light theme">
             ◐
           </Button>
           {replay === undefined ? (

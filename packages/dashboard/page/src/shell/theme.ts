@@ -27,7 +27,7 @@ function apply(): void {
 apply();
 
 /** Switches between light and dark, and back to `auto` if that has the same result. */
-export function turnTheme(): void {
+export function toggleTheme(): void {
   const systemIsDark = matchMedia('(prefers-color-scheme: dark)').matches;
   const isDark = theme === 'dark' || (theme === 'auto' && systemIsDark);
   const next = isDark ? 'light' : 'dark';

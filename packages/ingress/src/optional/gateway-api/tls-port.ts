@@ -1,7 +1,7 @@
 import type { Server, Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import type { Target } from '../../core/routes.ts';
-import { greet, handOn } from '../../port-front.ts';
+import { sniff, handOver } from '../../port-front.ts';
 import type { IngressServer } from '../../server.ts';
 import { serverNameOf } from './client-hello.ts';
 import type { ServedListener } from './core/compile.ts';
@@ -33,7 +33,7 @@ export class TlsPort {
   }
 
   take(socket: Socket): void {
-    if (!this.takeByName(socket)) handOn(socket, this.#httpsServer(undefined));
+    if (!this.takeByName(socket)) handOver(socket, this.#httpsServer(undefined));
   }
 
   /** Returns false without touching the connection if all host names on this port are handled the same way. */
@@ -47,7 +47,7 @@ export class TlsPort {
     }
     if (!listeners.some((each) => each.stream?.protocol === 'tls' || each.clientAuthorities !== undefined))
       return false;
-    greet(socket, serverNameOf, (host) => {
+    sniff(socket, serverNameOf, (host) => {
       const stream = chooseStream(listeners, this.#options.port, 'tls', host);
       const other = listeners.find(
         (each) => each.stream === undefined && each.isTls && hostMatches(each.hostname, host),
@@ -55,8 +55,8 @@ export class TlsPort {
       // The more specific host name wins, whether or not its listener terminates TLS.
       const isStream =
         stream !== undefined && (other === undefined || compareHosts(stream.hostname, other.hostname) < 0);
-      if (!isStream) handOn(socket, this.#httpsServer(other?.clientAuthorities));
-      else if (stream.isTerminated) handOn(socket, (this.#streams ??= this.#createStreams()));
+      if (!isStream) handOver(socket, this.#httpsServer(other?.clientAuthorities));
+      else if (stream.isTerminated) handOver(socket, (this.#streams ??= this.#createStreams()));
       else forwardStream(socket, this.#options.targets(stream));
     });
     return true;

@@ -111,7 +111,7 @@ export class ClaimWriter {
     return created;
   }
 
-  async tellPod({ metadata }: AnyPod, status: PodExtendedResourceClaimStatus): Promise<void> {
+  async updatePodStatus({ metadata }: AnyPod, status: PodExtendedResourceClaimStatus): Promise<void> {
     const { namespace = '', name, uid } = metadata;
     const patch = { metadata: { uid }, status: { extendedResourceClaimStatus: status } };
     const options = { type: 'strategic', subresource: 'status' } as const;

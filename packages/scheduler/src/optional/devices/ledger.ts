@@ -258,7 +258,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     const claim = await this.#writer.createExtended(extended.claim, pod);
     await this.#writer.bind(claim, pod, allocations.get(extended.claim));
     const requestMappings = [...extended.mappings];
-    await this.#writer.tellPod(pod, { requestMappings, resourceClaimName: claim.metadata.name });
+    await this.#writer.updatePodStatus(pod, { requestMappings, resourceClaimName: claim.metadata.name });
   }
 
   /** Waits until the drivers have made the devices ready. */
@@ -269,7 +269,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, events } = this.#deps;
-    let isTold = false;
+    let isReported = false;
     for (const { metadata } of claims) {
       for (;;) {
         const claim = this.#claims.get(`${metadata.namespace}/${metadata.name}`);
@@ -277,10 +277,10 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
         const state = readinessOf(claim, clock.now());
         if (state.is === 'ready') break;
         if (state.is === 'failed') throw new Error(state.why);
-        if (!isTold) {
+        if (!isReported) {
           const message = `waiting for binding conditions for device on node ${nodeName}`;
           events.event(pod, 'Normal', 'BindingConditionsPending', message);
-          isTold = true;
+          isReported = true;
         }
         const turn = new AbortController();
         const either = AbortSignal.any([signal, turn.signal]);

@@ -66,7 +66,7 @@ export function attachDetachController({ client, informers, events, clock }: Con
       volumesOf,
       driver: (name) => drivers.get(name),
     });
-    if (seen !== undefined) await tellAttached(seen);
+    if (seen !== undefined) await updateVolumesAttached(seen);
     for (const { volume, node: other, pod } of plan.blocked) {
       const why = `Volume is already exclusively attached to one node (${other}) and can't be attached to another`;
       events.event(pod, 'Warning', 'FailedAttachVolume', `Multi-Attach error for volume "${volume}" ${why}`); // ATTACH-1
@@ -97,7 +97,7 @@ export function attachDetachController({ client, informers, events, clock }: Con
     return isLeaving ? { requeueAfterMs: SILENT_NODE_MS } : done;
   }
 
-  async function tellAttached(node: Cached<Node>): Promise<void> {
+  async function updateVolumesAttached(node: Cached<Node>): Promise<void> {
     const volumesAttached = attachedVolumes(node, attachments.list(), (name) => volumes.get(name));
     if (volumesAttached === undefined) return;
     const { name, uid } = node.metadata;

@@ -64,10 +64,10 @@ export function judgeListeners(
     const isTls = listener.protocol === 'HTTPS' || listener.protocol === 'TLS';
     const clients = clientCheckOf(gateway, listener, sources);
     const accepted = clients.refusal ?? judgeProtocol(listener, sources);
-    const inTheWay = all
+    const competing = all
       .filter((other, i) => other.listener !== listener && (other.owner === owner || i < index))
       .map((other) => other.listener);
-    const conflict = conflictOf(listener, inTheWay);
+    const conflict = conflictOf(listener, competing);
     const { supportedKinds, resolved, certificates } = judgeReferences(owner, listener, sources);
     const isServed =
       accepted.status === 'True' &&
@@ -122,10 +122,10 @@ function judgeProtocol({ protocol, port, tls }: DeepReadonly<Listener>, sources:
  */
 function conflictOf(
   listener: DeepReadonly<Listener>,
-  inTheWay: readonly DeepReadonly<Listener>[],
+  competing: readonly DeepReadonly<Listener>[],
 ): Condition {
   const isUdp = listener.protocol === 'UDP';
-  const others = inTheWay.filter(
+  const others = competing.filter(
     ({ port, protocol }) => port === listener.port && (protocol === 'UDP') === isUdp,
   );
   // TLS connections are distinguished by their host name, whether they are decrypted here or by the backend.
