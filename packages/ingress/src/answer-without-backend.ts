@@ -2,7 +2,7 @@ import { corsHeaders, redirectLocation } from './core/http-rules.ts';
 import type { RequestFacts } from './core/match.ts';
 import type { Route } from './core/routes.ts';
 import { HTTPS_LISTENER, type Listener } from './listener.ts';
-import type { Refusals } from './refusals.ts';
+import type { Refusals } from './access-guard.ts';
 import { authorityOf, isPreflight, type Request, type Response, splitUrl } from './request-facts.ts';
 import { redirect, say, writeHead } from './responses.ts';
 

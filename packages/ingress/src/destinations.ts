@@ -4,7 +4,6 @@ import { pickBackend } from './core/http-rules.ts';
 import { chooseRoute, chooseUpstream, type RequestFacts } from './core/match.ts';
 import type { HeaderChange, Route, RouteTable, Target, Upstream } from './core/routes.ts';
 import { isIngressPort, type Listener } from './listener.ts';
-import type { RoundRobin } from './turns.ts';
 
 export interface DestinationOptions {
   /** Called for each request, so that a new table applies to the next request and does not affect running ones. */
@@ -74,4 +73,19 @@ export class Destinations {
 /** Identifies an endpoint without revealing its address. */
 function targetKey({ host, port }: Target): string {
   return createHash('sha256').update(`${host}:${port}`).digest('hex').slice(0, 32);
+}
+
+/** Round-robin load balancing over the endpoints of each upstream. */
+export class RoundRobin {
+  /** The number of requests of each upstream. */
+  readonly #turns = new Map<string, number>();
+
+  /** All endpoints, beginning with the one whose turn it is. */
+  next({ id, targets }: Upstream): Target[] {
+    if (targets.length === 0) return [];
+    const turn = this.#turns.get(id) ?? 0;
+    this.#turns.set(id, (turn + 1) % Number.MAX_SAFE_INTEGER);
+    const start = turn % targets.length;
+    return [...targets.slice(start), ...targets.slice(0, start)];
+  }
 }

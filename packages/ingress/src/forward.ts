@@ -2,9 +2,9 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
 import type { Duplex, Readable } from 'node:stream';
 import { HEADER_BYTES_MAX, http } from '@kubelab/component-base/http';
-import { verified } from './backend-identity.ts';
 import type { BackendTls, RouteOptions, Target } from './core/routes.ts';
 import { CONNECT_TIMEOUT_MS } from './limits.ts';
+import { checkServerIdentity, type ConnectionOptions, type PeerCertificate } from 'node:tls';
 
 export type BodyLength = number | 'chunked' | undefined;
 
@@ -144,4 +144,22 @@ function framed(
 
 function unreachable({ host, port }: Target): Error {
   return Object.assign(new Error(`${host}:${port} does not accept connections`), { code: 'ETIMEDOUT' });
+}
+
+/** TLS options that verify a backend's certificate according to a BackendTLSPolicy. */
+export function verified({ hostname, names, authorities }: BackendTls): ConnectionOptions {
+  return {
+    servername: hostname,
+    ...(authorities === undefined ? {} : { ca: authorities }),
+    checkServerIdentity(_host, certificate) {
+      if (names.length === 0) return checkServerIdentity(hostname, certificate);
+      const isFound = names.some((name) => hasName(certificate, name));
+      return isFound ? undefined : new Error(`the certificate does not match any of ${names.join(', ')}`);
+    },
+  };
+}
+
+function hasName(certificate: PeerCertificate, name: string): boolean {
+  if (!name.includes('://')) return checkServerIdentity(name, certificate) === undefined;
+  return (certificate.subjectaltname ?? '').split(/,\s*/).includes(`URI:${name}`);
 }

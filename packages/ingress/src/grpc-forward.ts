@@ -7,7 +7,7 @@ import {
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
 } from 'node:http2';
-import { verified } from './backend-identity.ts';
+import { verified } from './forward.ts';
 import type { BackendTls, Target } from './core/routes.ts';
 import { CONNECT_TIMEOUT_MS, HTTP2_LIMITS } from './limits.ts';
 

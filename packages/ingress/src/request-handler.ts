@@ -9,7 +9,7 @@ import { Forwarder, LargeBodyError, SilentBackendError } from './forward.ts';
 import { GrpcForwarder } from './grpc-forward.ts';
 import type { Listener } from './listener.ts';
 import { type Mirror, mirrorRequest } from './mirror.ts';
-import { Refusals } from './refusals.ts';
+import { Refusals } from './access-guard.ts';
 import { bodyLengthOf, factsOf, headersFor, pathFor, type Request, type Response } from './request-facts.ts';
 import { passBack, say } from './responses.ts';
 import { isUpgrade, type UpgradeRequest, upgradeConnection } from './upgrade.ts';

@@ -5,14 +5,13 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import { http, rejectMalformedRequest } from '@kubelab/component-base/http';
-import { Destinations, type RouteSource } from './destinations.ts';
+import { Destinations, type RouteSource, RoundRobin } from './destinations.ts';
 import type { IngressFlags } from './flags.ts';
 import { HTTP1_LIMITS, HTTP2_LIMITS } from './limits.ts';
 import { HTTP_LISTENER, HTTPS_LISTENER, type Listener } from './listener.ts';
 import { sniff, handOver, PortFront, speaksHttp2 } from './port-front.ts';
 import type { Request, Response } from './request-facts.ts';
 import { RequestHandler, type RequestHandlerOptions } from './request-handler.ts';
-import { RoundRobin } from './turns.ts';
 
 export interface IngressServerOptions extends RequestHandlerOptions {
   readonly flags: Pick<IngressFlags, 'node-ip' | 'http-port' | 'https-port'>;

@@ -4,7 +4,7 @@ import { changeHeaders } from './core/http-rules.ts';
 import type { Destinations } from './destinations.ts';
 import type { Answer, Forwarder } from './forward.ts';
 import type { Listener } from './listener.ts';
-import type { Refusals } from './refusals.ts';
+import type { Refusals } from './access-guard.ts';
 import { bodyLengthOf, factsOf, headersFor, pathFor } from './request-facts.ts';
 import { headText } from './responses.ts';
 

@@ -23,8 +23,7 @@ import type { Cached } from '../shared/objects.ts';
 import { restAfter } from '../shared/rest.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { deleteSeen, patchSeen } from '../shared/writes.ts';
-import { AbsentOwners } from './absent-owners.ts';
-import { FOREGROUND, type GraphNode, ORPHAN, OwnerGraph } from './graph.ts';
+import { AbsentOwners, FOREGROUND, type GraphNode, ORPHAN, OwnerGraph } from './graph.ts';
 import { Monitors } from './monitors.ts';
 import { blockers, type Collection, type OwnerVerdict, planCollection } from './plan.ts';
 

@@ -3,8 +3,7 @@ import { generateKeyPairSync, verify } from 'node:crypto';
 import { test } from 'node:test';
 import { Secret, ServiceAccount } from '@kubelab/api';
 import { startHarness } from '../testing/harness.ts';
-import { tokensController } from './controller.ts';
-import { TokenSigner } from './token.ts';
+import { tokensController, TokenSigner } from './controller.ts';
 
 test('a token Secret is populated with a signed token, and deleted with its service account', async (t) => {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });

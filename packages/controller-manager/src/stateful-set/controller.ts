@@ -27,9 +27,16 @@ import type { CachedPod } from '../shared/pods.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
 import { enqueueSelf, indexOrphans, onOwned, orphansOf } from '../shared/watching.ts';
 import { ifFree, ifThere, isNamespaceTerminating } from '../shared/writes.ts';
-import { claimOwners } from './claims.ts';
+import {
+  claimOwners,
+  claimsFor,
+  ordinalOf,
+  podName,
+  revisionOfPod,
+  type CachedStatefulSet,
+  statefulPod,
+} from './pod.ts';
 import { planStatefulSet, type StatefulPlan, statefulStatus } from './plan.ts';
-import { claimsFor, ordinalOf, podName, revisionOfPod, type CachedStatefulSet, statefulPod } from './pod.ts';
 
 const WORKERS = 5;
 

@@ -1,7 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Agent } from 'node:https';
 import { lookupOnce } from '@kubelab/component-base/lookup';
-import { https } from './https.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -119,3 +118,6 @@ export class Api {
     });
   }
 }
+
+/** `node:https` is loaded on the first request, to save memory while the dashboard is idle. */
+export const https = () => process.getBuiltinModule('node:https');

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Agent } from 'node:https';
-import { https } from './https.ts';
+import { https } from './api.ts';
 
 export interface ControlOptions {
   /** URL of the control service: `https://host:port`. */

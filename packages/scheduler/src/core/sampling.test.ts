@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nodesToFind } from './sampling.ts';
+import { nodesToFind } from './select-node.ts';
 
 for (const [nodes, percentage, want] of [
   [50, undefined, 50],

@@ -3,7 +3,6 @@ import type { Random } from '@kubelab/component-base';
 import type { ClusterView, NodeFilter, NodeScorer, Profile, Rejection } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { PodInfo } from './pod-info.ts';
-import { nodesToFind } from './sampling.ts';
 
 export interface Verdict extends Rejection {
   readonly plugin: string;
@@ -174,4 +173,18 @@ export function pickBest(nodes: readonly NodeInfo[], totals: readonly number[], 
   const max = Math.max(...totals);
   const best = nodes.filter((_, index) => totals[index] === max);
   return best[random.int(best.length)] as NodeInfo;
+}
+
+/** In smaller clusters every node is examined. */
+const NODES_MIN = 100;
+const PERCENT_MIN = 5;
+
+/**
+ * The number of feasible nodes after which the search stops (upstream's numFeasibleNodesToFind). With `percentage` 0 or absent it is
+ * about half of a small cluster, and a smaller share of larger ones.
+ */
+export function nodesToFind(nodeCount: number, percentage = 0): number {
+  if (nodeCount < NODES_MIN || percentage >= 100) return nodeCount;
+  const adaptive = Math.max(PERCENT_MIN, 50 - Math.floor(nodeCount / 125));
+  return Math.max(NODES_MIN, Math.floor((nodeCount * (percentage > 0 ? percentage : adaptive)) / 100));
 }

@@ -12,8 +12,7 @@ import type {
   TopologySpreadConstraint,
 } from '@kubelab/api';
 import type { PodInfo } from '../core/pod-info.ts';
-import { node, pod, type PodOptions } from '../testing/fixtures.ts';
-import { type Placed, run } from '../testing/run-filter.ts';
+import { node, pod, type PodOptions, type Placed, run } from '../testing/fixtures.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 import { nodeAffinity } from './node-affinity.ts';
 import { nodeName } from './node-name.ts';

@@ -1,6 +1,6 @@
 /** Short constructors for the nodes and pods of tests. */
 import type { NewObject, Node, Pod } from '@kubelab/api';
-import type { ClusterObjects, ClusterView } from '../core/framework.ts';
+import type { ClusterObjects, ClusterView, FilterPlugin } from '../core/framework.ts';
 import { NodeInfo } from '../core/node-info.ts';
 import { type PodInfo, podInfoOf } from '../core/pod-info.ts';
 
@@ -117,3 +117,24 @@ const NO_OBJECTS: ClusterObjects = {
   csiDriver: () => undefined,
   storageCapacities: () => [],
 };
+
+export type Placed = readonly [Node, ...PodInfo[]];
+
+/** Node name → why it was rejected, without entries for feasible nodes. `*` means that the pod was rejected for all nodes. */
+export function run(
+  plugin: FilterPlugin,
+  incoming: PodInfo,
+  nodes: readonly Placed[],
+  objects?: Partial<ClusterObjects>,
+) {
+  const cluster = clusterOf(nodes, objects);
+  const check = plugin.filter(incoming, cluster);
+  if (check === undefined) return {};
+  if (typeof check !== 'function') return { '*': check.reasons.join() };
+  const reasons: Record<string, string> = {};
+  for (const each of cluster.nodes) {
+    const rejection = check(each);
+    if (rejection !== undefined) reasons[each.name] = rejection.reasons.join();
+  }
+  return reasons;
+}

@@ -2,6 +2,7 @@ import { parseApiPath } from '@kubelab/inspect/api-path';
 import { ApiError, kube } from './http.ts';
 import type { Ask } from './source.ts';
 import { Store } from './store.ts';
+import type { Replay } from '@kubelab/inspect/recording';
 
 /** The point in time that the UI shows: now, or one of etcd's earlier revisions. */
 export interface Moment {
@@ -28,4 +29,15 @@ export async function kubeAt<T>(url: string, at: Moment | undefined, ask?: Ask):
 
 export async function listAt<T>(url: string, at: Moment | undefined, ask?: Ask): Promise<readonly T[]> {
   return (await kubeAt<{ items: readonly T[] | null }>(url, at, ask)).items ?? [];
+}
+
+/** In a recording, an undefined moment means its end. */
+export function goToTime(replay: Replay, wantedMs: number): void {
+  const timeMs = Math.max(replay.startMs, wantedMs);
+  moment.set(timeMs >= replay.endMs ? undefined : { revision: replay.revisionAt(timeMs), timeMs });
+}
+
+export function goToRevision(replay: Replay, wanted: number): void {
+  const revision = Math.min(Math.max(replay.history.first, wanted), replay.history.last);
+  moment.set({ revision, timeMs: replay.timeOf(revision) });
 }

@@ -1,6 +1,6 @@
 import { isMemberPod } from '@kubelab/api/pods';
 import { obstacle } from '@kubelab/inspect/obstacle';
-import { useCallback, useMemo, useRef, useState } from 'preact/hooks';
+import { useCallback, useMemo, useRef, useState, useEffect } from 'preact/hooks';
 import { layoutBoard } from '../../../src/core/board-layout.ts';
 import { summarize } from '../../../src/core/summary.ts';
 import { countWorkloads, selects, workloadOf } from '../../../src/core/workloads.ts';
@@ -9,7 +9,7 @@ import { moment } from '../api/moment.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { useObjects } from '../api/use-objects.ts';
-import { RecordedStopwatch } from '../recording/recorded-stopwatch.tsx';
+import { RecordedStopwatch, StopwatchCard } from './stopwatch-card.tsx';
 import { Button } from '../shell/button.tsx';
 import { Cells } from './cells.tsx';
 import { DemoCard } from './demo.tsx';
@@ -18,7 +18,6 @@ import { leadersOf } from './leaders.ts';
 import { Members } from './members.tsx';
 import { NodeBox } from './node-box.tsx';
 import { NodeCard, PodCard } from './pick-card.tsx';
-import { StopwatchCard } from './stopwatch-card.tsx';
 import {
   type LeaseObject,
   type NodeObject,
@@ -27,8 +26,8 @@ import {
   type ServiceObject,
   type SliceObject,
 } from './types.ts';
-import { useWidth } from './use-width.ts';
 import { type Lit, Workloads } from './workloads.tsx';
+import type { RefObject } from 'preact';
 
 /** The start page: nodes with their pods, the control plane beside them, and a stopwatch when something fails. */
 export function BoardPage() {
@@ -215,4 +214,18 @@ function litPods(choice: Lit | undefined, pods: readonly PodObject[]): ReadonlyS
       : pod.metadata.namespace === choice.service?.metadata.namespace &&
         selects(choice.service?.spec?.selector, pod.metadata.labels);
   return new Set(pods.filter(isChosen).map(({ metadata }) => metadata.uid ?? ''));
+}
+
+/** The width of an element, updated when it changes. */
+function useWidth(): [RefObject<HTMLDivElement | null>, number] {
+  const box = useRef<HTMLDivElement>(null);
+  const [widthPx, setWidth] = useState(1000);
+  useEffect(() => {
+    const element = box.current;
+    if (element === null) return undefined;
+    const observer = new ResizeObserver(([entry]) => setWidth(entry?.contentRect.width ?? 1000));
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
+  return [box, widthPx];
 }

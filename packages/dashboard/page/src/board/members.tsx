@@ -1,9 +1,9 @@
 import type { Lab, Member, Operation } from '../api/lab.ts';
 import { isLessonNode } from '../lesson/lesson-node.ts';
 import { Button } from '../shell/button.tsx';
-import { Menu } from '../shell/menu.tsx';
+import { Menu, type MenuItem } from '../shell/menu.tsx';
 import { type Leaders, roleOf } from './leaders.ts';
-import { memberActions } from './member-actions.ts';
+import { source } from '../api/source.ts';
 
 const GROUPS: readonly (readonly [title: string, kinds: readonly string[]])[] = [
   ['etcd', ['etcd']],
@@ -70,4 +70,30 @@ export function KillOrStart({ member, onAct }: { member: Member } & Pick<Props, 
       Kill
     </Button>
   );
+}
+
+/** The actions that are available in the current state of a node or component. */
+export function memberActions(
+  member: Member | undefined,
+  onAct: (member: Member, operation: Operation) => void,
+): MenuItem[] {
+  if (member === undefined || source.isReadOnly) return [];
+  // A lesson cannot continue without its node, so that node only gets the recovery actions.
+  const mayFail = !isLessonNode(member);
+  const mayHalt = mayFail && member.state === 'running';
+  const item = (label: string, operation: Operation, isShown: boolean, isDanger = false) => ({
+    label,
+    isHidden: !isShown,
+    isDanger,
+    act: () => onAct(member, operation),
+  });
+  return [
+    item('Kill', 'kill', mayFail && member.state !== 'down', true),
+    item('Start', 'start', member.state === 'down'),
+    item('Pause', 'pause', mayHalt),
+    item('Resume', 'resume', member.state === 'paused'),
+    item('Disconnect from the network', 'cut', mayHalt && !member.isCut),
+    item('Reconnect', 'reconnect', member.isCut),
+    item('Stop gracefully', 'stop', mayHalt),
+  ];
 }

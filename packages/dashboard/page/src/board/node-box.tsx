@@ -5,8 +5,7 @@ import type { Member, Operation } from '../api/lab.ts';
 import { Menu } from '../shell/menu.tsx';
 import { attempt } from '../shell/notices.tsx';
 import { Cells } from './cells.tsx';
-import { memberActions } from './member-actions.ts';
-import { KillOrStart } from './members.tsx';
+import { memberActions, KillOrStart } from './members.tsx';
 import { cordon, drain } from './node-actions.ts';
 import type { NodeObject, PodObject } from './types.ts';
 

@@ -6,7 +6,7 @@ import { Button } from '../shell/button.tsx';
 import { CardHead } from '../shell/card-head.tsx';
 import { link } from '../shell/route.ts';
 import { Cells } from './cells.tsx';
-import { memberActions } from './member-actions.ts';
+import { memberActions } from './members.tsx';
 import type { NodeObject, PodObject } from './types.ts';
 
 interface PodProps {

@@ -2,7 +2,7 @@ import { FAULTS } from '@kubelab/inspect/members';
 import { plainText } from '@kubelab/inspect/plain-text';
 import type { RecordedFault, Replay } from '@kubelab/inspect/recording';
 import { clock } from '../time/time-bar.tsx';
-import { goToTime } from './go-to.ts';
+import { goToTime } from '../api/moment.ts';
 
 const DONE = { ...FAULTS, start: 'started', resume: 'resumed', reconnect: 'reconnected' };
 const NAMES_MAX = 3;

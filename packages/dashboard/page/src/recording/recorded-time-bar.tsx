@@ -1,13 +1,12 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Replay, Version } from '@kubelab/inspect/recording';
 import type { KubeObject } from '../api/live-list.ts';
-import { moment } from '../api/moment.ts';
+import { moment, goToRevision, goToTime } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { Button } from '../shell/button.tsx';
 import { Changes } from '../time/changes.tsx';
 import { clock, Marks } from '../time/time-bar.tsx';
 import { faultText } from './about.tsx';
-import { goToRevision, goToTime } from './go-to.ts';
 
 const TICK_MS = 100;
 

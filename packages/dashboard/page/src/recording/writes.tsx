@@ -2,7 +2,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
 import { differences, pathText, type Replay, type Version } from '@kubelab/inspect/recording';
 import type { KubeObject } from '../api/live-list.ts';
-import { moment } from '../api/moment.ts';
+import { moment, goToRevision } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import type { EventObject } from '../objects/events.tsx';
 import { type Kind, objectParts } from '../objects/kinds.ts';
@@ -10,7 +10,6 @@ import { TextFilter } from '../objects/text-filter.tsx';
 import { Button } from '../shell/button.tsx';
 import { link } from '../shell/route.ts';
 import { clock } from '../time/time-bar.tsx';
-import { goToRevision } from './go-to.ts';
 
 const WRITES_AT_ONCE = 100;
 const DIFFERENCES_MAX = 100;

@@ -4,7 +4,6 @@ import { followLab, lab } from '../api/lab.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { BoardPage } from '../board/board-page.tsx';
-import icon from '../icon.svg';
 import { Lessons } from '../lesson/lessons.tsx';
 import { ObjectsPage } from '../objects/objects-page.tsx';
 import { Contents, RECORDING_TABS, RecordingPage } from '../recording/recording-page.tsx';
@@ -12,11 +11,11 @@ import { RecordedTimeBar } from '../recording/recorded-time-bar.tsx';
 import { StorePage } from '../store-page/store-page.tsx';
 import { TimeBar } from '../time/time-bar.tsx';
 import { Button } from './button.tsx';
-import { Gate } from './gate.tsx';
 import { Menu } from './menu.tsx';
 import { Notices } from './notices.tsx';
 import { link, route } from './route.ts';
 import { toggleTheme } from './theme.ts';
+import icon from '../icon.svg';
 
 export interface Session {
   readonly lab: string;
@@ -139,5 +138,23 @@ function Identity({ session, onSession }: { session: Session; onSession: (next: 
     >
       {session.hasToken ? 'Token user' : 'Administrator'}
     </Menu>
+  );
+}
+
+/** Shown instead of the UI while it cannot be used. */
+function Gate({ problem }: { problem: ApiError }) {
+  const needsKey = problem.code === 401;
+  return (
+    <div class="gate">
+      <h1>{needsKey ? 'This browser has no access key for the lab.' : 'The lab is not responding.'}</h1>
+      {needsKey ? (
+        <>
+          <p>To get a new address with an access key, run:</p>
+          <pre>./kubelab open</pre>
+        </>
+      ) : (
+        <p>It may be stopped or still starting. The dashboard reconnects automatically.</p>
+      )}
+    </div>
   );
 }

@@ -6,8 +6,7 @@ import { type Lab, lab as labStore, type Member, operate, type Operation } from 
 import { poll } from '../api/poll.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
-import { memberActions } from '../board/member-actions.ts';
-import { KillOrStart, toneOf } from '../board/members.tsx';
+import { memberActions, KillOrStart, toneOf } from '../board/members.tsx';
 import { Menu } from '../shell/menu.tsx';
 import { attempt } from '../shell/notices.tsx';
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CSINode, PersistentVolume, PersistentVolumeClaim } from '@kubelab/api';
-import { node, pod } from '../../testing/fixtures.ts';
-import { type Placed, run } from '../../testing/run-filter.ts';
+import { node, pod, type Placed, run } from '../../testing/fixtures.ts';
 import { nodeVolumeLimits } from './node-volume-limits.ts';
 
 const using = (name: string) =>

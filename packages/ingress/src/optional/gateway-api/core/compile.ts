@@ -6,8 +6,13 @@ import { type BackendSources, BackendTlsPolicies } from './backend-tls.ts';
 import { tlsConditions } from './frontend-tls.ts';
 import { compareHosts, intersect } from './hostnames.ts';
 import { asHttpRoute } from './grpc-route.ts';
-import { type JudgedListener, judgeListeners, type ListenerOwner, ownerKind } from './listeners.ts';
-import { setConditions } from './listener-sets.ts';
+import {
+  type JudgedListener,
+  judgeListeners,
+  type ListenerOwner,
+  ownerKind,
+  setConditions,
+} from './listeners.ts';
 import { type CompiledRoute, compileRoute, compileStream } from './routes.ts';
 import { GATEWAY_CONTROLLER, type GatewaySources, ourGateways, takesFrom } from './sources.ts';
 import {
