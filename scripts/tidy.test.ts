@@ -44,9 +44,9 @@ const LAYERS: Readonly<Record<string, number>> = {
   lab: 5,
   learn: 6,
   node: 6,
+  images: 6,
   supervisor: 7,
-  images: 8,
-  cli: 9,
+  cli: 8,
 };
 
 const LINE_LENGTH_MAX = 140;

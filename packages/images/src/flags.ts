@@ -24,15 +24,6 @@ export const imagesFlags = {
     description:
       "the host:port addresses on which to serve the registry, without TLS or authentication; use only the lab's own network",
   },
-  'member-pods-server': {
-    type: 'string',
-    description: "the URL of the API server in which the lab's containers are shown as pods",
-  },
-  'host-routes': {
-    type: 'list',
-    default: [],
-    description: 'the pod and Service networks that the Docker host routes through a node',
-  },
   'images-dir': {
     type: 'string',
     required: true,

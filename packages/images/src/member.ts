@@ -2,16 +2,14 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
-import { dirname, join } from 'node:path';
-import { type ComponentContext, type ComponentOptions, errorMessage, must } from '@kubelab/component-base';
+import { join } from 'node:path';
+import { type ComponentContext, type ComponentOptions, errorMessage } from '@kubelab/component-base';
 import { http, IDLE_CONNECTION } from '@kubelab/component-base/http';
 import { serveMetricsPort } from '@kubelab/component-base/metrics-port';
+import { identityOf } from '@kubelab/lab/api';
 import { giveToOwnerOf } from '@kubelab/lab/folder';
 import { ImageStore } from '@kubelab/lab/images';
-import { SaveFolder } from '@kubelab/lab/saves';
 import { requireAddress } from '@kubelab/lb';
-import { containerLab } from '@kubelab/supervisor/containers/container-lab';
-import { identityOf, serveControl } from '@kubelab/supervisor/control/serve';
 import { imagesFlags } from './flags.ts';
 import { serveRegistry } from './registry/serve.ts';
 import { RegistryStore } from './registry/store.ts';
@@ -19,30 +17,25 @@ import { serveImages } from './serve.ts';
 
 type Context = ComponentContext<typeof imagesFlags>;
 
-const CONTROL_PATHS = /^\/(v1\/(lab|members|saves|back)|containerLogs|stats)\b/;
+/** Handles a request on the image server's port, or returns undefined to leave it to the image server. */
+type OtherRoutes = (request: IncomingMessage, response: ServerResponse) => Promise<void> | undefined;
 
-/**
- * The lab's image server, the only member with access to the host engine's socket. A lab of containers has no supervisor, so this member
- * also serves the control service there and shows the members as pods.
- */
+/** The lab's image server and registry. It is the only member with access to the socket of the host's engine. */
 export const images: ComponentOptions<typeof imagesFlags> = {
   name: 'images',
   summary: "Serves images to nodes, from the lab's archives or from the host's container engine.",
   flags: imagesFlags,
-  async start(context) {
-    await giveFilesToUser(context);
-    await listenForMembers(context);
-    await listenForMetrics(context);
-    await showMembers(context);
-    listenAsRegistry(context);
-    saveWhenReady(context).catch((err: unknown) =>
-      context.log.warn("could not save the lab's initial state", { err }),
-    );
-  },
+  start: (context) => startImageServer(context),
 };
 
-/** Nodes ask for images on this port, and the dashboard and API servers reach the control service. */
-async function listenForMembers(context: Context): Promise<void> {
+export async function startImageServer(context: Context, otherRoutes?: OtherRoutes): Promise<void> {
+  await giveFilesToUser(context);
+  await listenForMembers(context, otherRoutes);
+  await listenForMetrics(context);
+  listenAsRegistry(context);
+}
+
+async function listenForMembers(context: Context, otherRoutes: OtherRoutes | undefined): Promise<void> {
   const { flags, log, onStop } = context;
   const { host, port } = requireAddress(flags.listen);
   const [ca, cert, key] = await Promise.all(
@@ -50,14 +43,14 @@ async function listenForMembers(context: Context): Promise<void> {
       readFile(path),
     ),
   );
-  const control = containerLab(flags['images-dir']);
   const serve = serveImages(new ImageStore(flags['images-dir']));
   const server = createServer(
     { ca, cert, key, requestCert: true, rejectUnauthorized: true, minVersion: 'TLSv1.2', ...IDLE_CONNECTION },
-    listener(context, 'request failed', (request, response) =>
-      CONTROL_PATHS.test(request.url ?? '')
-        ? serveControl(control, identityOf(request), request, response)
-        : serve(identityOf(request), request, response),
+    listener(
+      context,
+      'request failed',
+      (request, response) =>
+        otherRoutes?.(request, response) ?? serve(identityOf(request), request, response),
     ),
   );
   await once(server.listen(port, host), 'listening');
@@ -70,24 +63,6 @@ async function listenForMetrics({ flags, log, onStop }: Context): Promise<void> 
   await serveMetricsPort({ flags, log, ca, cert, key }).then(onStop, (err: unknown) =>
     log.error('metrics are not served', { err }),
   );
-}
-
-async function showMembers({ flags, clock, log, onStop }: Context): Promise<void> {
-  const server = flags['member-pods-server'];
-  if (server === undefined) return;
-  const { showContainers } = await import('@kubelab/supervisor/containers/shown-containers');
-  const pki = dirname(flags['client-ca-file']);
-  onStop(
-    showContainers({ server, pki, images: flags['images-dir'], routes: flags['host-routes'], clock, log }),
-  );
-}
-
-async function saveWhenReady(context: Context): Promise<void> {
-  const { flags, signal } = context;
-  if (flags['member-pods-server'] === undefined || !new SaveFolder(flags['images-dir']).isFirstDue) return;
-  const { saveComposeLab } = await import('@kubelab/supervisor/containers/first-ready');
-  await saveComposeLab(must(await containerLab(flags['images-dir']).site?.()), signal);
-  await giveFilesToUser(context);
 }
 
 function listenAsRegistry(context: Context): void {
@@ -124,7 +99,7 @@ function listener(
 }
 
 /** A push and a cut write into the user's folder, and this process is root. */
-function giveFilesToUser({ flags, log }: Context): Promise<unknown> {
+export function giveFilesToUser({ flags, log }: Context): Promise<unknown> {
   return giveToOwnerOf(flags['images-dir'], flags['images-dir']).then(
     (err) => err !== undefined && log.debug("could not change the owner of the lab's files", { err }),
     (err: unknown) => log.warn('the folder of images is not readable', { err }),

@@ -61,12 +61,12 @@ export class ApiClient {
   #connect(): Agent {
     return (this.#agent ??= new Agent({
       keepAlive: true,
-      secureContext: createSecureContext(identityOf(this.#pki, this.#user)),
+      secureContext: createSecureContext(credentialsOf(this.#pki, this.#user)),
     }));
   }
 }
 
-function identityOf(pki: string, user: User) {
+function credentialsOf(pki: string, user: User) {
   if (!existsSync(join(pki, `${user}.crt`)))
     throw new Error(`the lab has no certificate "${user}.crt": run "kubelab up" to create one`);
   const read = (file: string) => readFileSync(join(pki, file));
@@ -79,7 +79,7 @@ function apiUrl({ plan }: DriverLab): string {
 
 /** The API's address on this machine, and the administrator's certificate. */
 export async function adminAccess(lab: DriverLab) {
-  return { url: apiUrl(lab), identity: identityOf(join(lab.folder.path, 'pki'), 'admin') };
+  return { url: apiUrl(lab), identity: credentialsOf(join(lab.folder.path, 'pki'), 'admin') };
 }
 
 /** Reading the keys costs more than a refused connection, and a starting lab is asked many times. */

@@ -16,3 +16,4 @@ export {
   setDown,
 } from './open.ts';
 export { inTurns, isOperation, operate, type Operation, OPERATIONS } from './operate.ts';
+export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';

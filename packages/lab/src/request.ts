@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { request, type RequestOptions } from 'node:https';
+import type { TLSSocket } from 'node:tls';
 
 export interface Sent extends RequestOptions {
   /** Is sent as JSON. */
@@ -17,4 +18,9 @@ export async function sendRequest(url: string, { body, ...options }: Sent): Prom
       outgoing.once('timeout', () => outgoing.destroy(new Error(`${url} timed out`)));
     outgoing.on('error', reject).end(body === undefined ? undefined : JSON.stringify(body));
   });
+}
+
+/** The user name in a client's certificate. */
+export function identityOf(request: IncomingMessage): string {
+  return String((request.socket as TLSSocket).getPeerCertificate().subject?.CN ?? '');
 }

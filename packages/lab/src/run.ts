@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { PassThrough, type Readable } from 'node:stream';
 
 /** The number of words of a command that an error message shows. */
 const WORDS_SHOWN = 4;
@@ -64,4 +65,18 @@ export function runHere(words: readonly string[]): Promise<number> {
       resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]),
     );
   });
+}
+
+/** The stdout and stderr of a program. The program ends when the stream is destroyed. */
+export function outputOf([command = '', ...args]: readonly string[]): Readable {
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const output = new PassThrough();
+  child.once('error', (error) => output.destroy(error));
+  child.stdout.pipe(output, { end: false });
+  // Messages of `tail` about the file are not part of the log.
+  if (command === 'tail') child.stderr.resume();
+  else child.stderr.pipe(output, { end: false });
+  child.once('close', () => output.end());
+  output.once('close', () => child.kill());
+  return output;
 }

@@ -15,7 +15,7 @@ const MAINS: Readonly<Record<string, string>> = {
   'docker-api': '@kubelab/kubelet/docker-api',
   node: '@kubelab/node/main',
   'node-helpers': '@kubelab/node/helpers',
-  images: '@kubelab/images/main',
+  images: '@kubelab/supervisor/containers',
   supervisor: '@kubelab/supervisor/main',
   'shared-process': '@kubelab/supervisor/shared-process',
   'envtest-apiserver': '@kubelab/envtest/main',

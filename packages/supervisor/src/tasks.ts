@@ -7,9 +7,9 @@ import { recordedMarks } from '@kubelab/lab/folder';
 import { applyLinks, HostRoutes } from '@kubelab/lab/netns';
 import { describeLab, fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import type { StopTask } from './background-task.ts';
-import { keepMarks } from './cluster/keep-marks.ts';
 import { MemberPods } from './cluster/member-pods.ts';
-import { NodeLinks } from './cluster/node-links.ts';
+import { keepLinks, keepMarks } from './cluster/nodes.ts';
+import { labControl } from './control/lab-control.ts';
 import { listenForControl } from './control/serve.ts';
 import { supervisedLab } from './control/supervised-lab.ts';
 import { memberPods, type WantedPod } from './core/member-pods.ts';
@@ -25,7 +25,7 @@ export async function serveDashboard({ folder, clock }: KeptMembers): Promise<St
       readFile(join(folder.path, file), 'utf8'),
     ),
   );
-  const server = await listenForControl(supervisedLab(folder, clock), { ca, cert, key }, port);
+  const server = await listenForControl(labControl(supervisedLab(folder, clock)), { ca, cert, key }, port);
   return () => server.close().closeAllConnections();
 }
 
@@ -52,7 +52,7 @@ export async function markNodes({ folder, clock, log }: KeptMembers): Promise<St
   const server = apiOf((await folder.read())?.plan);
   if (server === undefined) return undefined;
   const api = new ApiClient(join(folder.path, 'pki'), 'members');
-  return keepMarks({ api, server, clock, log, marks: () => recordedMarks(folder.images) });
+  return keepMarks({ api, server, clock, log }, () => recordedMarks(folder.images));
 }
 
 /** Connects nodes on other machines to the lab's network, if the lab has one. */
@@ -60,10 +60,8 @@ export async function connectMachines({ folder, clock, log }: KeptMembers): Prom
   const plan = (await folder.read())?.plan;
   const server = apiOf(plan);
   if (plan === undefined || !describeLab(plan).hasBridge || server === undefined) return undefined;
-  const pki = join(folder.path, 'pki');
-  const links = new NodeLinks({ clock, log, pki, server, apply: (found) => applyLinks(plan, found) });
-  links.start();
-  return () => links.stop();
+  const api = new ApiClient(join(folder.path, 'pki'), 'members');
+  return keepLinks({ api, server, clock, log }, (links) => applyLinks(plan, links));
 }
 
 /** Leads the machine's routes to pods and Services through a node that runs. */

@@ -1,4 +1,3 @@
-import { ANY_ENGINE } from '../core/engine.ts';
 import { memberCidrIpv6 } from '../core/ip-family.ts';
 import { memberCommand } from '../core/member-command.ts';
 import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
@@ -12,6 +11,7 @@ import {
   SHARED_VOLUMES,
   WITHOUT_SELINUX_LABEL,
 } from '../drivers/docker/containers.ts';
+import { ANY_ENGINE } from '../drivers/docker/core/engine.ts';
 import { PUBLIC_BASE } from '../drivers/docker/image.ts';
 import { MTU_OPTION } from '../drivers/docker/network.ts';
 import {

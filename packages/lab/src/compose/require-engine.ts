@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { ANY_ENGINE, PODMAN_REFUSED, USE_DOCKER, USE_ROOTFUL } from '../core/engine.ts';
+import { ANY_ENGINE, PODMAN_REFUSED, USE_DOCKER, USE_ROOTFUL } from '../drivers/docker/core/engine.ts';
 
 /** What a container can tell of its engine without a socket. */
 interface Inside {

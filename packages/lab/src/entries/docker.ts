@@ -1,5 +1,4 @@
 /** The Docker engine, and the containers, network and image of a lab that runs on it. */
-export { cutContainer, reconnectContainer } from '../drivers/docker/cable.ts';
 export {
   CONTAINER_PATHS,
   containerName,
@@ -10,10 +9,8 @@ export {
   sharedVolumeName,
   volumeMount,
 } from '../drivers/docker/containers.ts';
-export { CutMarks } from '../drivers/docker/cut-marks.ts';
 export { DockerDriver } from '../drivers/docker/driver.ts';
 export { docker, inspectContainers, tryDocker } from '../drivers/docker/engine.ts';
-export { hostedProcesses, moveManifest, signalHosted } from '../drivers/docker/hosted-processes.ts';
 export { ensureImage, removeImages } from '../drivers/docker/image.ts';
 export { useEngineOf } from '../drivers/docker/lab-engine.ts';
 export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
@@ -34,3 +31,6 @@ export {
   refuseAlone,
   requireOwnContainers,
 } from '../drivers/docker/shared-container.ts';
+export { ContainerLab } from '../drivers/docker/inside/container-lab.ts';
+export { type Container, shownMember } from '../drivers/docker/inside/list.ts';
+export { watchContainers } from '../drivers/docker/inside/watch.ts';

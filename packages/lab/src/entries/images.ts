@@ -1,7 +1,7 @@
 /** Image references, archives and the image store of a lab. */
 export { readArchive } from '../images/archive.ts';
 export { checkTar, freeBytes, TarRefusal, type TarRules } from '../images/check-tar.ts';
-export { inspectInEngine, saveFromEngine } from '../images/engine.ts';
+export { inspectInEngine, saveFromEngine } from '../drivers/docker/engine-api.ts';
 export { imageConfig } from '../images/image-config.ts';
 export { normalizeImage, withTag } from '../images/reference.ts';
 export { ImageStore } from '../images/store.ts';

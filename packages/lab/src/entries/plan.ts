@@ -29,9 +29,14 @@ export {
   type RunningEngine,
   socketOf,
   USUAL_MTU,
-} from '../core/engine.ts';
-export { HIDDEN_LOGIN, nodeRegistries, OF_DESKTOP, type ProxyFiles } from '../core/engine-registries.ts';
-export { CONTROLLERS } from '../core/rootless.ts';
+} from '../drivers/docker/core/engine.ts';
+export {
+  HIDDEN_LOGIN,
+  nodeRegistries,
+  OF_DESKTOP,
+  type ProxyFiles,
+} from '../drivers/docker/core/engine-registries.ts';
+export { CONTROLLERS } from '../drivers/docker/core/rootless.ts';
 export { IP_FAMILIES, labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
 export {
   type BootstrapToken,

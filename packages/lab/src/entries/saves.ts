@@ -8,7 +8,7 @@ export { labSite } from '../saves/lab-site.ts';
 export { isTurnTaken, takeTurn } from '../saves/lock.ts';
 export { Reset, type ResetOutcome } from '../saves/reset.ts';
 export { resetLab } from '../saves/reset-lab.ts';
-export { saveFirstReady, saveLab } from '../saves/save.ts';
+export { saveFirstReady, saveLab, saveWhenReady } from '../saves/save.ts';
 export { FIRST_READY, requireSaveName, type Save, SaveFolder } from '../saves/save-folder.ts';
 export type { Revived, Site } from '../saves/site.ts';
 export { StoreCopy } from '../saves/store-copy.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeRegistries } from '../core/engine-registries.ts';
+import { nodeRegistries } from '../drivers/docker/core/engine-registries.ts';
 import { hasProxy } from '../core/proxies.ts';
 import { readClientProxies } from './engine-config.ts';
 

@@ -1,7 +1,11 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describeLab, describeMember } from '../core/description.ts';
-import { type EngineRegistryInfo, nodeRegistries, type ProxyFiles } from '../core/engine-registries.ts';
+import {
+  type EngineRegistryInfo,
+  nodeRegistries,
+  type ProxyFiles,
+} from '../drivers/docker/core/engine-registries.ts';
 import type { NodeMarks } from '../core/node-marks.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { proxiesOf, proxyVariables } from '../core/proxies.ts';

@@ -1,6 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { isNodeReady } from '@kubelab/api/conditions';
+import { marksPatch } from '../core/node-marks.ts';
 import { saveFiles } from './claim-files.ts';
-import { objectOf, toSave, under, VOLUMES } from './core/objects.ts';
+import { nodeOf, NODES, objectOf, toSave, under, VOLUMES } from './core/objects.ts';
 import { takeTurn } from './lock.ts';
 import { FIRST_READY, requireSaveName, type Save, type SaveContents } from './save-folder.ts';
 import type { Site } from './site.ts';
@@ -12,6 +14,8 @@ const NAMESPACES = '/registry/namespaces/';
 /** The controller that installs them may be turned off. */
 const GATEWAYS_MS = 15_000;
 const POLL_MS = 50;
+const NODES_POLL_MS = 250;
+const RETRY_MS = 1000;
 
 /** Saves the objects of one revision, the list of nodes, and then the files of claims. Of the members only the store has to run. */
 export async function saveLab(site: Site, name: string, onWait?: () => void): Promise<Save> {
@@ -53,4 +57,22 @@ export async function readState(site: Site): Promise<Omit<SaveContents, 'name'>>
 
 export function writeState(site: Site, contents: SaveContents, places: readonly Place[]): Promise<Save> {
   return site.saves.write(contents, (folder) => saveFiles(places, folder));
+}
+
+/** For a lab that no command waits for: makes the first save as soon as all nodes are Ready and have their labels. */
+export async function saveWhenReady(site: Site, signal: AbortSignal): Promise<void> {
+  // The etcd members may start later than the caller.
+  while (!(await nodesReady(site, signal).catch(() => false))) await delay(RETRY_MS, undefined, { signal });
+  if (site.saves.isFirstDue) await saveFirstReady(site, true);
+}
+
+async function nodesReady(site: Site, signal: AbortSignal): Promise<true> {
+  using store = new StoreGateway(await site.access());
+  const copy = new StoreCopy(store);
+  const isDone = (node: ReturnType<typeof nodeOf>) =>
+    node !== undefined && isNodeReady(node) && marksPatch(node, {}) === undefined;
+  for (const names = Object.keys(await site.nodes()); ; await delay(NODES_POLL_MS, undefined, { signal })) {
+    const nodes = await copy.read(NODES);
+    if (names.every((name) => isDone(nodeOf(nodes.get(NODES + name))))) return true;
+  }
 }

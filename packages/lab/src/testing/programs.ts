@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { EngineAnswers } from '../core/engine.ts';
+import type { EngineAnswers } from '../drivers/docker/core/engine.ts';
 
 const VARIABLES = [
   'PATH',

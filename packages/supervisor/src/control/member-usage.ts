@@ -1,6 +1,7 @@
 import type { Clock } from '@kubelab/component-base';
 import { cpuSeconds, descendants, type ProcessEntry, residentBytes } from '@kubelab/component-base/processes';
-import { podsOfMember, type ShownMember } from '../core/member-pods.ts';
+import type { ShownMember, Usage } from '@kubelab/lab';
+import { podsOfMember } from '../core/member-pods.ts';
 
 /** What a member uses, under the name of the pod that represents it. */
 export interface MemberUsage {
@@ -32,28 +33,20 @@ export class MemberMeter {
     this.#clock = clock;
   }
 
-  async measure(members: readonly MeasuredMember[]): Promise<MemberUsage[]> {
+  async measure(members: readonly MeasuredMember[]): Promise<Usage[]> {
     const found = await Promise.all(
       members.map(async (member) => {
-        const pods = podsOfMember(member, () => []);
         const pid =
           member.kind === 'node' ? (await descendants([member.pid])).find(isHelpers)?.pid : member.pid;
-        const usage = pid === undefined || pods.length === 0 ? undefined : await this.#usageOf(pid);
-        if (usage === undefined) return [];
-        // The pods of a node share a process. Each is given an equal part, so that their sum is true.
-        return pods.map(({ pod: { metadata, spec } }) => ({
-          pod: metadata.name,
-          container: spec.containers[0]?.name ?? '',
-          cpuNanoCores: Math.round(usage.cpuNanoCores / pods.length),
-          memoryBytes: Math.round(usage.memoryBytes / pods.length),
-        }));
+        const usage = pid === undefined ? undefined : await this.#usageOf(pid);
+        return usage === undefined ? [] : [{ ...usage, members: [member] }];
       }),
     );
     return found.flat();
   }
 
   /** The usage since the newest sample that is old enough. The first time there is none, so a new one is awaited. */
-  async #usageOf(pid: number): Promise<Pick<MemberUsage, 'cpuNanoCores' | 'memoryBytes'> | undefined> {
+  async #usageOf(pid: number): Promise<Omit<Usage, 'members'> | undefined> {
     const known = this.#samples.get(pid);
     const first = known?.[0] ?? (await this.#sample(pid));
     if (known === undefined) await this.#clock.sleep(FIRST_MS);
@@ -80,6 +73,19 @@ export class MemberMeter {
 /** The process of a node's kube-proxy and DNS is the only one with their flags, whichever file it was started from. */
 function isHelpers({ words }: ProcessEntry): boolean {
   return words.some((word) => word.startsWith('--kube-proxy-arg='));
+}
+
+/** Pods that share a process or a container get equal parts of its usage, so that their sum is correct. */
+export function usageOfPods(found: readonly Usage[]): MemberUsage[] {
+  return found.flatMap(({ members, cpuNanoCores, memoryBytes }) => {
+    const pods = members.flatMap((member) => podsOfMember(member, () => []));
+    return pods.map(({ pod: { metadata, spec } }) => ({
+      pod: metadata.name,
+      container: spec.containers[0]?.name ?? '',
+      cpuNanoCores: Math.round(cpuNanoCores / pods.length),
+      memoryBytes: Math.round(memoryBytes / pods.length),
+    }));
+  });
 }
 
 /** Answers as a kubelet does at `/stats/summary`, without the node. */

@@ -1,16 +1,8 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { createInterface } from 'node:readline/promises';
-import type { Readable } from 'node:stream';
+import type { MemberLog } from '@kubelab/lab';
 import { LineChooser, type LogRequest } from '../core/member-log.ts';
-
-/** A member's log: the part that is already written, and the lines that follow. */
-export interface MemberLog {
-  /** Ends with the last complete line. */
-  written(): Readable | Promise<Readable>;
-  /** Everything written after `written()` ended. Continues until the stream is destroyed. */
-  coming(): Readable | Promise<Readable>;
-}
 
 /** Sends a member's log as a kubelet sends a container's: first the requested last lines, then new ones. */
 export async function sendMemberLog(

@@ -1,28 +1,20 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
-import type { TLSSocket } from 'node:tls';
 import { errorMessage, listen } from '@kubelab/component-base';
-import { isOperation, type LastFault, type MemberState, type Operation, OPERATIONS } from '@kubelab/lab';
-import type { MemberKind } from '@kubelab/lab/plan';
+import {
+  isOperation,
+  type LastFault,
+  type MemberLog,
+  type Operation,
+  OPERATIONS,
+  type RunningMember,
+} from '@kubelab/lab';
+import { identityOf } from '@kubelab/lab/api';
 import type { Site } from '@kubelab/lab/saves';
 import { DASHBOARD_USER } from '@kubelab/pki/names';
 import { logRequestOf } from '../core/member-log.ts';
 import { type MemberUsage, usageSummary } from './member-usage.ts';
-import { type MemberLog, sendMemberLog } from './serve-member-log.ts';
-
-/** A member as the dashboard shows it. */
-export interface ControlledMember {
-  readonly name: string;
-  readonly kind: MemberKind;
-  readonly state: MemberState;
-  readonly pid?: number | undefined;
-  readonly isCut: boolean;
-  readonly store?: StoreStatus | undefined;
-  /** The path of upstream's program, if the member is not kubelab's own. */
-  readonly program?: string | undefined;
-  /** Present for leaders that no Lease names: upstream's programs, and those of a light lab, which hold no election. */
-  readonly isLeader?: true | undefined;
-}
+import { sendMemberLog } from './serve-member-log.ts';
 
 /** The status that a member of the store reports. It contains no stored data. */
 export interface StoreStatus {
@@ -40,7 +32,7 @@ export interface StoreStatus {
 export interface ControlledLab {
   readonly name: string;
   readonly driver: string;
-  readonly members: readonly ControlledMember[];
+  readonly members: readonly (RunningMember & { readonly store?: StoreStatus | undefined })[];
   readonly lastFault?: LastFault | undefined;
   /** Whether a save or a reset is running. */
   readonly isBusy?: boolean;
@@ -131,10 +123,7 @@ async function servePodLog(
   }
 }
 
-/** The user name in a client's certificate. */
-export function identityOf(request: IncomingMessage): string {
-  return String((request.socket as TLSSocket).getPeerCertificate().subject?.CN ?? '');
-}
+export { identityOf };
 
 export interface ControlFiles {
   readonly ca: string;

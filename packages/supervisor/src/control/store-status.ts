@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
-import type { DriverLab } from '@kubelab/lab';
+import type { DriverLab, StoreAccess } from '@kubelab/lab';
 import { sendRequest } from '@kubelab/lab/api';
 import { fromHost, membersOf } from '@kubelab/lab/plan';
 import type { StoreStatus } from './serve.ts';
@@ -21,15 +21,6 @@ interface StatusJson {
   readonly raftIndex?: string;
   readonly raftAppliedIndex?: string;
   readonly dbSize?: string;
-}
-
-/** The addresses of the store's members and the certificate for requests to them. */
-export interface StoreAccess {
-  /** URLs by member name. */
-  readonly urls: ReadonlyMap<string, string>;
-  readonly ca: string;
-  readonly cert: string;
-  readonly key: string;
 }
 
 /**

@@ -1,84 +1,91 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { PassThrough } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
-import { type LabFolder, lastFault, openFolder, operate, requireMember } from '@kubelab/lab';
+import {
+  type LabFolder,
+  type MemberLog,
+  openFolder,
+  operate,
+  requireMember,
+  type RunningLab,
+} from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
 import { describeLab, requireCapability } from '@kubelab/lab/plan';
-import { isTurnTaken, labSite, SaveFolder } from '@kubelab/lab/saves';
-import { memberOfPod } from '../core/member-pods.ts';
-import { logOfFile } from './log-sources.ts';
+import { outputOf } from '@kubelab/lab/processes';
+import { labSite } from '@kubelab/lab/saves';
 import { MemberMeter } from './member-usage.ts';
-import type { LabControl } from './serve.ts';
-import { storeOfFolder, StoreReader } from './store-status.ts';
+import { storeOfFolder } from './store-status.ts';
 
-/** The metrics that tell who leads are long, so upstream's programs are asked less often than the page asks. */
+/** Upstream's programs report their leadership in a long metrics page, so it is read less often than the dashboard polls. */
 const LEADERS_MS = 2000;
 
-/** A lab of this machine's processes, with the same operations as on the command line. */
-export function supervisedLab(folder: LabFolder, clock: Clock): LabControl {
-  let store: StoreReader | undefined;
+/** A lab whose members are processes of this machine. The plan is read for each call, because commands change it. */
+export function supervisedLab(folder: LabFolder, clock: Clock): RunningLab {
   const meter = new MemberMeter(clock);
   let leaders: readonly string[] = [];
   let askedMs = -Infinity;
   return {
-    async read() {
+    images: folder.images,
+    async status() {
       const lab = await openFolder(folder);
       if (clock.monotonic() - askedMs > LEADERS_MS) {
         askedMs = clock.monotonic();
-        // The page does not wait for a member that is paused.
+        // This is not awaited, so that a paused member does not delay the dashboard.
         void upstreamLeaders(lab)
           .catch(() => [])
           .then((names) => (leaders = names));
       }
-      store ??= new StoreReader(() => storeOfFolder(lab));
-      const [states, stores] = await Promise.all([lab.driver.status(lab), store.read()]);
-      return {
-        lastFault: await lastFault(lab.folder.images),
-        isBusy: await isTurnTaken(new SaveFolder(lab.folder.images).path),
-        name: folder.name,
-        driver: lab.plan.driver,
-        members: describeLab(lab.plan).members.map((member) => {
-          const { state, pid, isCut } = states.get(member.name) ?? { state: 'down' };
-          return {
-            name: member.name,
-            kind: member.kind,
-            state,
-            pid,
-            isCut: isCut === true,
-            store: state === 'running' ? stores.get(member.name) : undefined,
-            program: member.program,
-            ...(leaders.includes(member.name) || member.leadsUnelected ? { isLeader: true } : {}),
-          };
-        }),
-      };
+      const states = await lab.driver.status(lab);
+      const members = describeLab(lab.plan).members.map(({ name, kind, program, leadsUnelected }) => {
+        const { state = 'down', pid, isCut = false } = states.get(name) ?? {};
+        return {
+          name,
+          kind,
+          state,
+          pid,
+          isCut,
+          program,
+          isLeader: leadsUnelected || leaders.includes(name) || undefined,
+        };
+      });
+      return { name: folder.name, driver: lab.plan.driver, members };
     },
-    async log(member, since) {
-      requireCapability((await openFolder(folder)).plan, 'servesRaftLog');
-      store ??= new StoreReader(async () => storeOfFolder(await openFolder(folder)));
-      return store.log(member, since);
-    },
-    async podLog(podName) {
-      const { plan } = await openFolder(folder);
-      const found = memberOfPod(plan.members, podName);
-      return found && { log: logOfFile(folder.log(found.member.name)), component: found.component };
-    },
-    async usage() {
-      const { plan, driver } = await openFolder(folder);
-      const states = await driver.status({ plan, folder });
-      // Members that run as pods are measured by their node, and no pod represents a hollow node.
-      const { members, hasPodNetwork } = describeLab(plan);
-      const own = members.filter(
-        ({ runsAs, kind }) => runsAs === 'process' && (kind !== 'node' || hasPodNetwork),
-      );
-      return meter.measure(
-        own.flatMap((member) => {
-          const pid = states.get(member.name)?.pid;
-          return pid === undefined ? [] : [{ ...member, pid }];
-        }),
-      );
-    },
-    site: async () => labSite(await openFolder(folder)),
     async operate(member, operation) {
       const lab = await openFolder(folder);
       await operate(lab, [requireMember(lab.plan, member)], operation);
     },
+    etcdAccess: async () => storeOfFolder(await openFolder(folder)),
+    requireRaftLog: async () => requireCapability((await openFolder(folder)).plan, 'servesRaftLog'),
+    async logs() {
+      const { plan } = await openFolder(folder);
+      return plan.members.map((member) => ({ ...member, log: logOfFile(folder.log(member.name)) }));
+    },
+    async usage() {
+      const lab = await openFolder(folder);
+      const states = await lab.driver.status(lab);
+      const { members, hasPodNetwork } = describeLab(lab.plan);
+      return meter.measure(
+        members.flatMap((member) => {
+          // Static pods are measured by their kubelet. Of a node, only kube-proxy and DNS are measured.
+          const isMeasured = member.runsAs === 'process' && (member.kind !== 'node' || hasPodNetwork);
+          const pid = states.get(member.name)?.pid;
+          return isMeasured && pid !== undefined ? [{ ...member, pid }] : [];
+        }),
+      );
+    },
+    site: async () => labSite(await openFolder(folder)),
+  };
+}
+
+function logOfFile(path: string): MemberLog {
+  let size = 0;
+  return {
+    async written() {
+      size = (await stat(path).catch(() => undefined))?.size ?? 0;
+      return size === 0 ? new PassThrough().end() : createReadStream(path, { end: size - 1 });
+    },
+    // If the log is removed and created again, it is followed from its start.
+    coming: () => outputOf(['tail', '-c', `+${size + 1}`, '-F', path]),
   };
 }

@@ -5,13 +5,8 @@
  * that is not a Node. As mirror pods they are passed over by `kubectl drain`, and they tolerate whatever befalls a node.
  */
 import { rfc3339 } from '@kubelab/component-base';
-import {
-  describeLab,
-  type LabPlan,
-  memberCommand,
-  type MemberKind,
-  type MemberPlan,
-} from '@kubelab/lab/plan';
+import type { ShownMember } from '@kubelab/lab';
+import { describeLab, type LabPlan, memberCommand, type MemberKind } from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 
 /** The name of `@kubelab/api`, which the supervisor does not load. As it never changes, it also serves to select these pods. */
@@ -96,9 +91,6 @@ export interface WantedPod {
   readonly member: ShownMember;
   readonly pod: MemberPod;
 }
-
-/** The properties of a member that its pod needs. */
-export type ShownMember = Pick<MemberPlan, 'name' | 'kind' | 'index' | 'address'>;
 
 /** The pods for the members of this plan. A hollow node has neither a kube-proxy nor DNS. */
 export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {

@@ -2,7 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { controlPlaneNodes, hostedBy, manifestName } from '../../core/control-plane-pods.ts';
+import { controlPlaneNodes, hostedBy } from '../../core/control-plane-pods.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { run, tryRun } from '../../run.ts';
@@ -11,12 +11,16 @@ import {
   DOCKER_SOCKET,
   type Driver,
   type DriverLab,
-  type MemberState,
   type MemberStatus,
   type TerminalOptions,
 } from '../driver.ts';
-import { moveManifestAway, nodeConfigFolder, prepareHosts } from '../manifest-files.ts';
-import { cutContainer, reconnectContainer } from './cable.ts';
+import {
+  moveManifestAway,
+  nodeConfigFolder,
+  prepareHosts,
+  refuseToCutPod,
+  staticPodLog,
+} from '../static-pods.ts';
 import {
   CONTAINER_PATHS,
   type ContainerContext,
@@ -28,18 +32,24 @@ import {
   memberStateOf,
   networkName,
 } from './containers.ts';
-import { CutMarks } from './cut-marks.ts';
 import { docker, inspectContainers, tryDocker } from './engine.ts';
-import { type HostedProcess, hostedProcesses, signalHosted } from './hosted-processes.ts';
-import { hostedLog, placeManifest } from './hosted.ts';
 import { ensureImage, removeImages } from './image.ts';
 import { prepareEngine } from './lab-engine.ts';
 import { ensureNetwork } from './network.ts';
-import { COMPOSE_LABELS, imageInUse, LABELS, labLabels, refuseOtherLabs, removeObjects } from './objects.ts';
+import {
+  COMPOSE_LABELS,
+  imageInUse,
+  LABELS,
+  labLabels,
+  refuseOtherLabs,
+  removeObjects,
+  takeFilesBack,
+} from './objects.ts';
+import { cutContainer, CutMarks, operateContainer, reconnectContainer } from './operations.ts';
 import { engineKind, engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
 import { copyIntoVolume, holdContainers, placesInContainers } from './saves.ts';
 import { onlyLinesOf, sharingWith } from './shared-container.ts';
-import { takeFilesBack } from './take-back.ts';
+import { hostedProcesses, placeManifest, signalHosted } from './static-pods.ts';
 
 const COPY_MS = 120_000;
 
@@ -103,35 +113,17 @@ export class DockerDriver implements Driver {
   }
 
   async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
-    const { plan } = lab;
-    if (isHosted(member)) {
-      await moveManifestAway(lab, member);
-      // Its pod has a time to end in, and the kubelet to notice.
-      const node = hostContainer(plan, member);
-      const runs = async () => (await hostedProcesses(node, [member.name])).size > 0;
-      for (let tries = 0; tries < 50 && (await runs()); tries++) await delay(300);
-      return;
-    }
-    const container = (await containersOf(plan)).get(member.name);
-    if (container?.state === 'paused') await docker('unpause', container.id);
-    if (container !== undefined) await docker('stop', container.id);
+    if (!isHosted(member)) return operateMember(lab.plan, member, 'stop');
+    await moveManifestAway(lab, member);
+    // Waits for the kubelet to notice, and for the pod's grace period.
+    for (let tries = 0; tries < 50 && (await isPodRunning(lab.plan, member)); tries++) await delay(300);
   }
 
   async kill(lab: DriverLab, member: MemberPlan): Promise<void> {
     const { plan } = lab;
-    if (isHosted(member)) {
-      await moveManifestAway(lab, member);
-      const node = hostContainer(plan, member);
-      // One that does not run is dead already.
-      if ((await hostedProcesses(node, [member.name])).size > 0)
-        await signalHosted(node, member.name, 'KILL');
-      return;
-    }
-    const container = (await containersOf(plan)).get(member.name);
-    // The engine only kills running containers. A container that is being restarted is stopped, which also ends its restarts.
-    if (container?.state === 'paused') await docker('unpause', container.id);
-    if (container?.state === 'running' || container?.state === 'paused') await docker('kill', container.id);
-    if (container?.state === 'restarting') await docker('stop', '--time', '0', container.id);
+    if (!isHosted(member)) return operateMember(plan, member, 'kill');
+    await moveManifestAway(lab, member);
+    if (await isPodRunning(plan, member)) await signalHosted(containerOf(plan, member), member.name, 'KILL');
   }
 
   async discard({ plan, folder }: DriverLab, member: MemberPlan): Promise<void> {
@@ -141,24 +133,20 @@ export class DockerDriver implements Driver {
     await rm(folder.config(member.name), { recursive: true, force: true });
   }
 
-  async pause({ plan }: DriverLab, member: MemberPlan): Promise<void> {
-    if (isHosted(member)) return signalHosted(hostContainer(plan, member), member.name, 'STOP');
-    const state = (await containersOf(plan)).get(member.name)?.state ?? 'down';
-    if (state === 'paused') return;
-    if (state !== 'running') throw new Error(`${member.name} is not running`);
-    await docker('pause', containerName(plan, member));
+  pause({ plan }: DriverLab, member: MemberPlan): Promise<void> {
+    return isHosted(member)
+      ? signalHosted(containerOf(plan, member), member.name, 'STOP')
+      : operateMember(plan, member, 'pause');
   }
 
-  async resume({ plan }: DriverLab, member: MemberPlan): Promise<void> {
-    if (isHosted(member)) return signalHosted(hostContainer(plan, member), member.name, 'CONT');
-    const state = (await containersOf(plan)).get(member.name)?.state ?? 'down';
-    if (state === 'down') throw new Error(`${member.name} is not running`);
-    if (state === 'paused') await docker('unpause', containerName(plan, member));
+  resume({ plan }: DriverLab, member: MemberPlan): Promise<void> {
+    return isHosted(member)
+      ? signalHosted(containerOf(plan, member), member.name, 'CONT')
+      : operateMember(plan, member, 'resume');
   }
 
   async cut({ plan, folder }: DriverLab, member: MemberPlan): Promise<void> {
-    if (isHosted(member))
-      throw new Error(`${member.name} is a pod on ${member.host}, so only the whole node can be cut off`);
+    if (member.host !== undefined) refuseToCutPod(member.name, member.host);
     await cutContainer(containerName(plan, member), member, networkName(plan));
     await new CutMarks(folder.images).set(member.name, true);
   }
@@ -174,7 +162,10 @@ export class DockerDriver implements Driver {
       const names = hostedBy(plan, node).map(({ name }) => name);
       const isUp = containers.get(node)?.state === 'running';
       const found = isUp ? await hostedProcesses(`${machineName(plan)}-${node}`, names) : undefined;
-      return names.map((name): [string, MemberStatus] => [name, { state: stateOf(found?.get(name)) }]);
+      return names.map((name): [string, MemberStatus] => [
+        name,
+        { state: found?.get(name)?.state ?? 'down' },
+      ]);
     });
     return new Map([
       ...[...containers].map(([name, container]): [string, MemberStatus] => [
@@ -208,9 +199,11 @@ export class DockerDriver implements Driver {
 
   logCommand({ plan }: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]> {
     if (isHosted(member)) {
-      const pod = `${manifestName(plan, member)}-${member.host}`;
-      const isContainerd = plan.runtime === 'containerd';
-      return Promise.resolve(hostedLog(hostContainer(plan, member), pod, isContainerd, follow));
+      const onNode = staticPodLog(plan, member, follow, {
+        podLogs: '/var/log/pods',
+        docker: ['docker', '-H', `unix://${DOCKER_SOCKET}`],
+      });
+      return Promise.resolve(['docker', 'exec', containerOf(plan, member), ...onNode]);
     }
     const options = follow ? ['--follow', '--tail', '100'] : [];
     return Promise.resolve(containerLog(plan, member, options));
@@ -230,7 +223,7 @@ export class DockerDriver implements Driver {
     args: readonly string[],
     options: TerminalOptions = {},
   ): Promise<readonly string[]> {
-    const container = isHosted(member) ? hostContainer(plan, member) : containerName(plan, member);
+    const container = containerOf(plan, member);
     return Promise.resolve(['docker', 'exec', streamsFlag(options), container, ...args]);
   }
 
@@ -252,7 +245,7 @@ export class DockerDriver implements Driver {
   }
 
   async copyData({ plan }: DriverLab, member: MemberPlan, entry: string, target: string): Promise<void> {
-    const container = isHosted(member) ? hostContainer(plan, member) : containerName(plan, member);
+    const container = containerOf(plan, member);
     await run(
       ['docker', 'cp', `${container}:${containerPaths(member).data}/${entry}`, target],
       undefined,
@@ -331,14 +324,23 @@ function isHosted({ host }: MemberPlan): boolean {
   return host !== undefined;
 }
 
-/** The container of the node that runs this member as a pod. */
-function hostContainer(plan: LabPlan, { host = '' }: MemberPlan): string {
-  return `${machineName(plan)}-${host}`;
+/** The container that the member runs in. For a static pod it is its node's. */
+function containerOf(plan: LabPlan, member: MemberPlan): string {
+  return isHosted(member) ? `${machineName(plan)}-${member.host}` : containerName(plan, member);
 }
 
-function stateOf(found: HostedProcess | undefined): MemberState {
-  if (found === undefined) return 'down';
-  return found.isPaused ? 'paused' : 'running';
+async function isPodRunning(plan: LabPlan, member: MemberPlan): Promise<boolean> {
+  return (await hostedProcesses(containerOf(plan, member), [member.name])).size > 0;
+}
+
+async function operateMember(
+  plan: LabPlan,
+  { name }: MemberPlan,
+  operation: 'stop' | 'kill' | 'pause' | 'resume',
+): Promise<void> {
+  const container = (await containersOf(plan)).get(name);
+  if (container !== undefined) await operateContainer(container, operation);
+  else if (operation === 'pause' || operation === 'resume') throw new Error(`${name} is not running`);
 }
 
 /** Starts the existing container or a new one. A member's data is in its volume. */

@@ -1,7 +1,7 @@
 /** What the `docker` driver does differently on podman and on rootless engines. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { USUAL_SOCKET } from '../../core/engine.ts';
+import { USUAL_SOCKET } from './core/engine.ts';
 import { type LabPlan, membersOf } from '../../core/plan.ts';
 import type { LabFolder } from '../../folder/folder.ts';
 import type { DriverLab } from '../driver.ts';

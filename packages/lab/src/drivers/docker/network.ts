@@ -1,4 +1,4 @@
-import { USUAL_MTU } from '../../core/engine.ts';
+import { USUAL_MTU } from './core/engine.ts';
 import { hasIpv6, memberCidrIpv6 } from '../../core/ip-family.ts';
 import { tryRun } from '../../run.ts';
 import type { DriverLab } from '../driver.ts';

@@ -4,8 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type LabPlan, machineName } from '../../core/plan.ts';
 import type { LabFolder } from '../../folder/folder.ts';
+import { hasForeignFolder } from '../../folder/owners.ts';
 import type { DriverLab } from '../driver.ts';
 import { docker, tryDocker } from './engine.ts';
+import { ensureImage } from './image.ts';
 
 /**
  * Labels of every object of a lab: the lab's name on this machine, its folder there, and an id that distinguishes it from earlier labs of
@@ -113,4 +115,18 @@ export async function removeObjects(folder: LabFolder): Promise<number> {
 /** Whether the object belongs to a lab in this folder, or in a folder that no longer holds a lab. */
 function isOurs(object: LabObject, folder: LabFolder): boolean {
   return object.folder === folder.path || !existsSync(join(object.folder, 'lab.json'));
+}
+
+/**
+ * Gives the lab's user what root in its containers has left in the lab's folder: an upload that a kill has interrupted, or folders below
+ * `/etc/kubernetes` of a control-plane node. Only root can change an owner, and such a user is root only in a container.
+ */
+export async function takeFilesBack({ path }: LabFolder, labImage: string | undefined): Promise<void> {
+  const parts: string[] = [];
+  for (const part of ['images', 'members', 'data'])
+    if (await hasForeignFolder(join(path, part))) parts.push(`/lab/${part}`);
+  if (parts.length === 0) return;
+  const image = labImage ?? (await ensureImage(() => undefined));
+  const options = ['--rm', '--network=none', '--security-opt=label=disable', '--volume', `${path}:/lab`];
+  await docker('run', ...options, '--entrypoint=chown', image, '-hR', '--reference=/lab', ...parts);
 }

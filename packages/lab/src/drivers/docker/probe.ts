@@ -13,8 +13,8 @@ import {
   refusalOf,
   socketOf,
   USUAL_SOCKET,
-} from '../../core/engine.ts';
-import { delegationFile } from '../../core/rootless.ts';
+} from './core/engine.ts';
+import { delegationFile } from './core/rootless.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
 import { missingTools } from '../../tools.ts';
 import type { Probe } from '../driver.ts';

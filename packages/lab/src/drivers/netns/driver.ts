@@ -1,6 +1,6 @@
 import { Resolver } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
-import { access, constants, readdir, readFile, readlink, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { readdir, readFile, readlink, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { must } from '@kubelab/component-base';
@@ -8,10 +8,10 @@ import { findMember, type LabPlan, machineName, type MemberPlan, membersOf } fro
 import { nameOf, otherClaims } from '../../folder/claims.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
+import { missingTools } from '../../tools.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus, type Probe } from '../driver.ts';
-import { prepareHosts } from '../manifest-files.ts';
 import { ProcessDriver } from '../process-driver.ts';
-import { hostedLog, hostedStatus, type OnNode, placeManifest, removeManifest } from './hosted.ts';
+import { prepareHosts, refuseToCutPod, staticPodLog } from '../static-pods.ts';
 import { ensureLink, type LinkEnd } from './links.ts';
 import {
   addressCommands,
@@ -26,6 +26,7 @@ import {
   uplinkCommands,
 } from './network.ts';
 import { nodeCgroup } from './node-spec.ts';
+import { hostedStatus, type OnNode, placeManifest, removeManifest } from './static-pods.ts';
 
 /** Runs nodes in Linux namespaces, each with an engine of its own. The other members are processes of this machine. */
 export class NetnsDriver extends ProcessDriver {
@@ -93,7 +94,11 @@ export class NetnsDriver extends ProcessDriver {
   override async logCommand(lab: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]> {
     if (member.host === undefined) return super.logCommand(lab, member, follow);
     const node = must(findMember(lab.plan, member.host), 'its node is in the plan');
-    return hostedLog(lab, member, await this.dockerCommand(lab, node, []), follow);
+    const podLogs = join(lab.folder.data(node.name), 'log/pods');
+    return staticPodLog(lab.plan, member, follow, {
+      podLogs,
+      docker: await this.dockerCommand(lab, node, []),
+    });
   }
 
   override async lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]> {
@@ -133,8 +138,7 @@ export class NetnsDriver extends ProcessDriver {
 
   /** Removes the node's port from the lab's bridge, like pulling its cable. */
   override async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
-    if (member.host !== undefined)
-      throw new Error(`${member.name} is a pod on ${member.host}, so only the whole node can be cut off`);
+    if (member.host !== undefined) refuseToCutPod(member.name, member.host);
     if (member.kind !== 'node') return super.cut(lab, member);
     if (lab.plan.joined?.link === undefined) await run(portCommand(lab.plan, member, false));
     else await run(['ip', '-n', nodeNamespace(lab.plan, member), 'link', 'set', 'eth0', 'down']);
@@ -349,7 +353,7 @@ export async function probeNetns(): Promise<Probe & { readonly missing?: readonl
   if (process.platform !== 'linux') return { ok: false, why: 'network namespaces need Linux' };
   if (process.getuid?.() !== 0) return { ok: false, why: 'network namespaces need root' };
   if (!(await hasAdminCapability())) return { ok: false, why: 'the CAP_SYS_ADMIN capability is missing' };
-  const missing = (await Promise.all(TOOLS.map(async (tool) => ((await onPath(tool)) ? [] : [tool])))).flat();
+  const missing = await missingTools(TOOLS);
   if (missing.length > 0) return { ok: false, why: `not installed: ${missing.join(', ')}`, missing };
   if (!existsSync('/sys/fs/cgroup')) return { ok: false, why: 'no cgroups are mounted at /sys/fs/cgroup' };
   return { ok: true };
@@ -361,16 +365,4 @@ async function hasAdminCapability(): Promise<boolean> {
   const status = await readFile('/proc/self/status', 'utf8');
   const mask = /^CapEff:\s*([0-9a-f]+)$/m.exec(status)?.[1] ?? '0';
   return ((BigInt(`0x${mask}`) >> CAP_SYS_ADMIN) & 1n) === 1n;
-}
-
-async function onPath(tool: string): Promise<boolean> {
-  for (const folder of [...(process.env.PATH ?? '').split(':'), '/usr/sbin', '/sbin']) {
-    try {
-      await access(`${folder}/${tool}`, constants.X_OK);
-      return true;
-    } catch {
-      // The program is not in this folder.
-    }
-  }
-  return false;
 }

@@ -1,17 +1,17 @@
 import { errorMessage, type Logger } from '@kubelab/component-base';
-import { docker } from '@kubelab/lab/docker';
+import { docker } from '../engine.ts';
 import { type Container, kindOf } from './list.ts';
 
 /** Other routes of the machine to the same networks come first, and so do those of `netns` labs, which start at the same number. */
 const ROUTE_METRIC = 10_000;
 
-type RouteNode = Pick<Container, 'member' | 'state' | 'address' | 'gateway'>;
+type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> & { readonly state: string };
 
 /**
  * Keeps the machine's routes to the pods and Services of a lab of containers. They lead through one of its running nodes, and through
  * another one when that node is stopped or killed. The kernel removes them together with the lab's network.
  */
-export class HostRoutes {
+export class ContainerRoutes {
   readonly #networks: readonly string[];
   readonly #log: Logger;
   #via = '';

@@ -1,14 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { isNodeName, MEMBER_KINDS, type MemberKind } from '@kubelab/lab/plan';
-import { commandsIn, COMPOSE_LABELS, docker, inspectContainers, LABELS } from '@kubelab/lab/docker';
-import type { ShownMember } from '../core/member-pods.ts';
+import { isNodeName } from '../../../core/node-names.ts';
+import { MEMBER_KINDS, type MemberKind } from '../../../core/plan.ts';
+import type { ShownMember } from '../../../running-lab.ts';
+import type { MemberState } from '../../driver.ts';
+import { memberStateOf } from '../containers.ts';
+import { docker, inspectContainers } from '../engine.ts';
+import { COMPOSE_LABELS, LABELS } from '../objects.ts';
+import { commandsIn } from '../shared-container.ts';
 
 /** A member's container as the engine describes it. */
 export interface Container {
   readonly id: string;
   readonly member: string;
-  readonly state: string;
+  readonly state: MemberState;
+  readonly kind: MemberKind;
   readonly pid: number;
   readonly networks: readonly string[];
   /** The container's address in the first of its networks, and the machine's own there. Empty while the container does not run. */
@@ -34,8 +40,8 @@ export interface OwnContainer {
   readonly memberLabel: string;
 }
 
-export function shownMember({ member }: Container): ShownMember {
-  return { name: member, kind: kindOf(member) ?? 'lb', index: Number(/\d+$/.exec(member)?.[0] ?? 1) };
+export function shownMember({ member, kind }: Container): ShownMember {
+  return { name: member, kind, index: Number(/\d+$/.exec(member)?.[0] ?? 1) };
 }
 
 export function kindOf(member: string): MemberKind | undefined {
@@ -66,10 +72,6 @@ export async function findOwnLab(): Promise<OwnContainer> {
   return { lab: project, image, filter, memberLabel: COMPOSE_LABELS.service };
 }
 
-export function isOfCompose({ memberLabel }: OwnContainer): boolean {
-  return memberLabel === COMPOSE_LABELS.service;
-}
-
 type Inspected = [
   id: string,
   state: { Status: string; Pid: number; ExitCode: number },
@@ -79,7 +81,7 @@ type Inspected = [
   restarts: number,
 ];
 
-export async function list({ filter, memberLabel }: OwnContainer): Promise<Container[]> {
+export async function listContainers({ filter, memberLabel }: OwnContainer): Promise<Container[]> {
   const ids = (await docker('ps', '--all', '--quiet', ...filter)).split('\n').filter(Boolean);
   const format =
     '[{{json .Id}},{{json .State}},{{json .Config.Labels}},{{json .NetworkSettings.Networks}},{{json .Config.Cmd}},{{json .RestartCount}}]';
@@ -88,7 +90,7 @@ export async function list({ filter, memberLabel }: OwnContainer): Promise<Conta
     .map(([id, state, labels, networks, command, restarts]) => ({
       id,
       member: labels[memberLabel] ?? '',
-      state: state.Status,
+      state: memberStateOf(state.Status),
       pid: state.Pid,
       networks: Object.keys(networks ?? {}),
       address: Object.values(networks ?? {})[0]?.IPAddress ?? '',
@@ -99,10 +101,13 @@ export async function list({ filter, memberLabel }: OwnContainer): Promise<Conta
       hosted: (labels[LABELS.hosted] ?? '').split(',').filter(Boolean),
     }))
     .flatMap(eachMember)
-    .filter(({ member }) => kindOf(member) !== undefined);
+    .flatMap((container) => {
+      const kind = kindOf(container.member);
+      return kind === undefined ? [] : [{ ...container, kind }];
+    });
 }
 
-function eachMember(container: Container): Container[] {
+function eachMember(container: Omit<Container, 'kind'>): Omit<Container, 'kind'>[] {
   const commands = commandsIn(container.command);
   if (commands === undefined) return [container];
   return Object.entries(commands).map(([member, command]) => ({

@@ -1,5 +1,5 @@
-import { hasProxy, type Proxies, withoutLoopback } from './proxies.ts';
-import type { RegistrySettings } from './settings.ts';
+import { hasProxy, type Proxies, withoutLoopback } from '../../../core/proxies.ts';
+import type { RegistrySettings } from '../../../core/settings.ts';
 
 /** The part of an engine's `/info` that tells how it reaches registries. */
 export interface EngineRegistryInfo {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { controlPlaneNodes, manifestName, MEMBER_IMAGE } from '../core/control-plane-pods.ts';
-import type { MemberPlan } from '../core/plan.ts';
+import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import { writeEmptyImage } from '../images/empty-image.ts';
 import type { DriverLab } from './driver.ts';
 
@@ -63,4 +63,40 @@ export async function moveManifestAway(lab: DriverLab, member: MemberPlan): Prom
   // One that is away already stays there.
   if (existsSync(join(folder, MANIFESTS, name)))
     await rename(join(folder, MANIFESTS, name), join(folder, name));
+}
+
+export function refuseToCutPod(member: string, node: string): never {
+  throw new Error(`${member} is a pod on ${node}, so only the whole node can be cut off`);
+}
+
+/**
+ * The command that prints the log of a member's newest container. It reads the files in `podLogs` if the node runs containerd, and
+ * otherwise asks the node's engine with the command `docker`.
+ */
+export function staticPodLog(
+  plan: LabPlan,
+  member: MemberPlan,
+  follow: boolean,
+  node: { readonly podLogs: string; readonly docker: readonly string[] },
+): string[] {
+  const pod = `${manifestName(plan, member)}-${member.host}`;
+  if (plan.runtime === 'containerd') {
+    const file = `$(ls -t "$0"/kube-system_${pod}_*/*/*.log | head -n 1)`;
+    // In the CRI log format, each line starts with a time, a stream and a tag.
+    return [
+      'sh',
+      '-c',
+      `tail -n ${follow ? '100 -F' : '+1'} ${file} | sed -u 's/^[^ ]* std[a-z]* [FP] //'`,
+      node.podLogs,
+    ];
+  }
+  // The pod's sandbox container only holds its namespaces and writes no log.
+  const newest = `$("$@" ps --all --format '{{.Names}}' --filter name=_${pod}_kube-system_ | grep -v ^k8s_POD | head -n 1)`;
+  return [
+    'sh',
+    '-c',
+    `"$@" logs ${follow ? '--follow --tail 100 ' : ''}${newest} 2>&1`,
+    'sh',
+    ...node.docker,
+  ];
 }

@@ -1,5 +1,30 @@
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { MemberPlan } from '../../core/plan.ts';
+import type { MemberState } from '../driver.ts';
 import { docker } from './engine.ts';
+
+export interface OperatedContainer {
+  readonly id: string;
+  readonly member: string;
+  readonly state: MemberState;
+}
+
+/** Does nothing if the container is already in the requested state. */
+export async function operateContainer(
+  { id, member, state }: OperatedContainer,
+  operation: 'stop' | 'kill' | 'pause' | 'resume',
+): Promise<void> {
+  const isRunning = state === 'running' || state === 'paused';
+  if ((operation === 'pause' && !isRunning) || (operation === 'resume' && state === 'down'))
+    throw new Error(`${member} is not running`);
+  if (state === 'paused' && operation !== 'pause') await docker('unpause', id);
+  if (operation === 'pause' && state === 'running') await docker('pause', id);
+  if (operation === 'stop') await docker('stop', id);
+  if (operation === 'kill' && isRunning) await docker('kill', id);
+  // The engine only kills running containers. Stopping a container that is restarting also ends its restarts.
+  if (operation === 'kill' && state === 'restarting') await docker('stop', '--time', '0', id);
+}
 
 /** Rules in a table of its own in the node's namespace. Pods of the node can still reach one another, but nothing can reach the node. */
 const RULES =
@@ -52,4 +77,28 @@ async function isConnected(container: string, network: string): Promise<boolean>
 
 function inspect(container: string, format: string): Promise<string> {
   return docker('container', 'inspect', '--format', format, container);
+}
+
+/**
+ * Records which containers are cut off. The engine does not know it for a node, whose packets are dropped inside its container. The marks
+ * are files in the lab's folder of images, which both the command line and the dashboard's control service can access.
+ */
+export class CutMarks {
+  readonly #folder: string;
+
+  constructor(images: string) {
+    this.#folder = join(images, 'cut');
+  }
+
+  async list(): Promise<ReadonlySet<string>> {
+    // The folder does not exist until a member was cut off.
+    return new Set(await readdir(this.#folder).catch(() => []));
+  }
+
+  async set(member: string, isCut: boolean): Promise<void> {
+    const file = join(this.#folder, member);
+    if (!isCut) return rm(file, { force: true });
+    await mkdir(this.#folder, { recursive: true });
+    await writeFile(file, '');
+  }
 }

@@ -1,14 +1,13 @@
 /** Members that run as static pods of a control-plane node: their manifests, and their processes as seen from this machine. */
 import { readdir, readFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { manifestName, memberManifest } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
 import type { MemberPlan } from '../../core/plan.ts';
 import { run } from '../../run.ts';
 import { kubelabCommand } from '../../self.ts';
 import type { DriverLab, MemberStatus } from '../driver.ts';
-import { manifestToPlace, moveManifestAway, SYSTEM_FOLDERS, writeManifest } from '../manifest-files.ts';
-import { newestLog } from '../newest-log.ts';
+import { manifestToPlace, moveManifestAway, SYSTEM_FOLDERS, writeManifest } from '../static-pods.ts';
 
 const MANIFESTS = 'etc/kubernetes/manifests';
 
@@ -62,23 +61,4 @@ export async function hostedStatus(lab: DriverLab): Promise<Map<string, MemberSt
     found.set(member.name, { state: isStopped ? 'paused' : 'running', pid: Number(pid) });
   }
   return found;
-}
-
-/** The log of a member's newest container, read from its node's engine. */
-export function hostedLog(
-  lab: DriverLab,
-  member: MemberPlan,
-  engine: readonly string[],
-  follow: boolean,
-): string[] {
-  const pod = `${manifestName(lab.plan, member)}-${member.host}`;
-  if (lab.plan.runtime === 'containerd') {
-    const folder = join(lab.folder.data(member.host ?? ''), 'log/pods');
-    const files = `"$0"/kube-system_${pod}_*/*/*.log`;
-    return ['sh', '-c', newestLog(files, follow), folder];
-  }
-  // The pod's first container only holds its namespaces and writes no log.
-  const newest = `$("$@" ps --all --format '{{.Names}}' --filter name=_${pod}_kube-system_ | grep -v ^k8s_POD | head -n 1)`;
-  const words = `"$@" logs ${follow ? '--follow --tail 100 ' : ''}${newest} 2>&1`;
-  return ['sh', '-c', words, 'sh', ...engine];
 }

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { http } from '@kubelab/component-base/http';
-import { USUAL_SOCKET } from '../core/engine.ts';
-import { isOtherImage } from './reference.ts';
+import { USUAL_SOCKET } from './core/engine.ts';
+import { isOtherImage } from '../../images/reference.ts';
 
 const INSPECT_TIMEOUT_MS = 5_000;
 /** Engines with graph drivers write all of a big image to their disk before they send the first byte. */

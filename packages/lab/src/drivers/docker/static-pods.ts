@@ -1,13 +1,36 @@
-/** Members that run as static pods of a node's container: their processes, as the node itself sees them. */
-import { componentOf } from '../../core/control-plane-pods.ts';
-import type { MemberKind } from '../../core/plan.ts';
+/** Members that run as static pods in a node's container: their manifests and their processes. */
+import { componentOf, memberManifest } from '../../core/control-plane-pods.ts';
+import { memberCommand } from '../../core/member-command.ts';
+import type { MemberKind, MemberPlan } from '../../core/plan.ts';
+import type { DriverLab } from '../driver.ts';
+import { manifestToPlace, SYSTEM_FOLDERS, writeManifest } from '../static-pods.ts';
 import { HOSTED_PATHS } from './containers.ts';
 import { docker, tryDocker } from './engine.ts';
+import { IMAGE_PROGRAM } from './image.ts';
+
+export async function placeManifest(lab: DriverLab, member: MemberPlan): Promise<void> {
+  const config = HOSTED_PATHS.config(member.name);
+  const words = memberCommand(lab.plan, member, { config, data: HOSTED_PATHS.data });
+  // The node has more than one address, and only it knows which of them the others know.
+  if (member.kind === 'apiserver') words.push('--advertise-address=$(HOST_IP)');
+  const manifest = memberManifest(lab.plan, member, {
+    command: ['/bin/sh', IMAGE_PROGRAM.start, ...words],
+    env: [
+      { name: 'HOST_IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
+      { name: 'PATH', value: '/usr/local/bin:/usr/bin:/bin' },
+      { name: 'NODE_COMPILE_CACHE', value: `${IMAGE_PROGRAM.folder}/.cache` },
+      { name: 'MALLOC_ARENA_MAX', value: '1' },
+    ],
+    folders: [...SYSTEM_FOLDERS, IMAGE_PROGRAM.folder, config],
+    writable: member.kind === 'etcd' ? [HOSTED_PATHS.data] : [],
+  });
+  await writeManifest(lab, member, await manifestToPlace(lab, member, manifest));
+}
 
 export interface HostedProcess {
   /** The pid within the node's namespace. */
   readonly pid: number;
-  readonly isPaused: boolean;
+  readonly state: 'running' | 'paused';
 }
 
 /** By member; those that do not run are left out, and so are all of a node that is down. */
@@ -21,7 +44,7 @@ export async function hostedProcesses(
     const [, pid, state = '', words = ''] = /^\s*(\d+)\s+(\S+)\s+(.*)$/.exec(line) ?? [];
     const member = members.find((name) => words.includes(`${HOSTED_PATHS.config(name)}/`));
     if (pid !== undefined && member !== undefined)
-      found.set(member, { pid: Number(pid), isPaused: state.startsWith('T') });
+      found.set(member, { pid: Number(pid), state: state.startsWith('T') ? 'paused' : 'running' });
   }
   return found;
 }

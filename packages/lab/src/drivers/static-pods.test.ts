@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import { LabFolder } from '../folder/folder.ts';
-import { manifestToPlace, moveManifestAway, nodeConfigFolder, writeManifest } from './manifest-files.ts';
+import { manifestToPlace, moveManifestAway, nodeConfigFolder, writeManifest } from './static-pods.ts';
 
 test("a member's manifest follows the lab until the user edits it, and again once it is removed", async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-test-'));

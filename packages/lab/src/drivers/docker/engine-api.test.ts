@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { onlyPrograms } from '../testing/programs.ts';
-import { inspectInEngine } from './engine.ts';
+import { onlyPrograms } from '../../testing/programs.ts';
+import { inspectInEngine } from './engine-api.ts';
 
 test('images are looked up in the engine that DOCKER_HOST names', async (t) => {
   const socket = join(onlyPrograms(t, {}), 'docker.sock');

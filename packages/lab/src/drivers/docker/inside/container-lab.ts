@@ -1,0 +1,208 @@
+import type { NodeMarks } from '../../../core/node-marks.ts';
+import { logFault, type Operation } from '../../../fault-log.ts';
+import { recordedMarks } from '../../../folder/node-files.ts';
+import { outputOf } from '../../../run.ts';
+import type { MemberLog, RunningLab, RunningMember, StoreAccess, Usage } from '../../../running-lab.ts';
+import type { Site } from '../../../saves/site.ts';
+import { refuseToCutPod } from '../../static-pods.ts';
+import { CONTAINER_PATHS, HOSTED_PATHS } from '../containers.ts';
+import { docker } from '../engine.ts';
+import { LABELS } from '../objects.ts';
+import { cutContainer, CutMarks, operateContainer, reconnectContainer } from '../operations.ts';
+import { refuseAlone } from '../shared-container.ts';
+import { hostedProcesses, moveManifest, signalHosted } from '../static-pods.ts';
+import {
+  type Container,
+  findOwnLab,
+  kindOf,
+  listContainers,
+  type OwnContainer,
+  shownMember,
+} from './list.ts';
+
+/**
+ * A lab of containers as seen from inside its image server, the only member with access to the engine's socket. There is no plan there, so
+ * the lab is found from the labels of the image server's own container.
+ */
+export class ContainerLab implements RunningLab {
+  readonly images: string;
+  readonly #cutMarks: CutMarks;
+  #own: OwnContainer | undefined;
+
+  constructor(images: string) {
+    this.images = images;
+    this.#cutMarks = new CutMarks(images);
+  }
+
+  async own(): Promise<OwnContainer> {
+    return (this.#own ??= await findOwnLab());
+  }
+
+  async containers(): Promise<Container[]> {
+    return listContainers(await this.own());
+  }
+
+  /** Whether the lab was started by `kubelab up`, which labels its nodes and makes its first save. Compose does neither. */
+  async isSetUpByCommand(): Promise<boolean> {
+    return (await this.own()).memberLabel === LABELS.member;
+  }
+
+  /** The labels and taints of each node. */
+  async nodeMarks(): Promise<Readonly<Record<string, NodeMarks>>> {
+    if (await this.isSetUpByCommand()) return recordedMarks(this.images);
+    const nodes = (await this.containers()).filter(({ kind }) => kind === 'node');
+    return Object.fromEntries(nodes.map(({ member }) => [member, {}]));
+  }
+
+  async status() {
+    const { lab } = await this.own();
+    const [containers, cut] = await Promise.all([this.containers(), this.#cutMarks.list()]);
+    const members = containers.map(
+      ({ member, kind, state, pid, command }): RunningMember => ({
+        name: member,
+        kind,
+        state,
+        pid: pid === 0 ? undefined : pid,
+        isLeader: command.includes('--leader-elect=false') || undefined,
+        isCut: cut.has(member),
+      }),
+    );
+    members.push(...(await Promise.all(containers.map(staticPodsOf))).flat());
+    // The engine lists containers by age, which is arbitrary for those that start together.
+    members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    return { name: lab, driver: 'docker', members };
+  }
+
+  async operate(member: string, operation: Operation): Promise<void> {
+    const containers = await this.containers();
+    const logged = (work: () => Promise<void>) => logFault(this.images, operation, [{ name: member }], work);
+    const node = containers.find(({ hosted }) => hosted.includes(member));
+    if (node !== undefined) return logged(() => operateStaticPod(node, member, operation));
+    const container = containers.find((each) => each.member === member);
+    if (container === undefined) throw new Error(`no member "${member}" in this lab`);
+    if (container.isShared === true) refuseAlone(member);
+    const { id, kind, state } = container;
+    // A disconnected container has no network, so the name is taken from the others.
+    const network = [container, ...containers].flatMap(({ networks }) => networks)[0] ?? '';
+    await logged(async () => {
+      if (operation === 'cut') await cutContainer(id, { kind }, network);
+      else if (operation === 'reconnect') await reconnectContainer(id, { kind, name: member }, network);
+      else if (operation === 'start') await docker(state === 'paused' ? 'unpause' : 'start', id);
+      else await operateContainer(container, operation);
+    });
+    if (operation === 'cut' || operation === 'reconnect')
+      await this.#cutMarks.set(member, operation === 'cut');
+    // The rules that cut a node off are lost when it restarts.
+    if (operation === 'start' && kind === 'node' && (await this.#cutMarks.list()).has(member))
+      await cutContainer(id, { kind }, network);
+  }
+
+  /** Uses the certificate of an etcd member. Anyone with access to the engine's socket can read it anyway, so no copy is needed. */
+  async etcdAccess(): Promise<StoreAccess> {
+    const stores = (await this.containers()).flatMap(({ id, state, member, hosted, isShared }) =>
+      [member, ...hosted]
+        .filter((name) => kindOf(name) === 'etcd')
+        .map((name) => ({
+          name,
+          id,
+          state,
+          config: name === member && isShared !== true ? CONTAINER_PATHS.config : HOSTED_PATHS.config(name),
+        })),
+    );
+    const source = stores.find(({ state }) => state === 'running');
+    if (source === undefined) throw new Error('no etcd member is running');
+    const read = (file: string) => docker('exec', source.id, 'cat', `${source.config}/pki/${file}`);
+    const [ca, cert, key] = await Promise.all([read('ca.crt'), read('server.crt'), read('server.key')]);
+    const urls = new Map(stores.map(({ name }) => [name, `https://${name}:2379`]));
+    return { urls, ca, cert, key };
+  }
+
+  async logs() {
+    return (await this.containers()).map((container) => ({
+      ...shownMember(container),
+      log: logOfContainer(container.id),
+      component: container.isShared === true ? container.command[0] : undefined,
+    }));
+  }
+
+  /** Nodes are left out, because the figures of a node's container include its pods. */
+  async usage(): Promise<Usage[]> {
+    const running = (await this.containers()).filter(
+      ({ kind, state }) => state === 'running' && kind !== 'node',
+    );
+    const byId = Map.groupBy(running, ({ id }) => id);
+    if (byId.size === 0) return [];
+    const text = await docker(
+      'stats',
+      '--no-stream',
+      '--format',
+      '{{.ID}}|{{.CPUPerc}}|{{.MemUsage}}',
+      ...byId.keys(),
+    );
+    return [...parseStats(text)].map(([shortId, usage]) => ({
+      ...usage,
+      members: running.filter(({ id }) => id.startsWith(shortId)).map(shownMember),
+    }));
+  }
+
+  async site(): Promise<Site> {
+    return (await import('./site.ts')).containerSite(this, () => this.containers());
+  }
+}
+
+/** The members that run as pods of this node, found from its processes. */
+async function staticPodsOf({ id, state, hosted }: Container): Promise<RunningMember[]> {
+  const found = state === 'running' ? await hostedProcesses(id, hosted) : undefined;
+  return hosted.map((name) => ({
+    name,
+    kind: kindOf(name) ?? 'lb',
+    state: found?.get(name)?.state ?? 'down',
+    isCut: false,
+  }));
+}
+
+async function operateStaticPod(node: Container, member: string, operation: Operation): Promise<void> {
+  const kind = kindOf(member) ?? 'lb';
+  switch (operation) {
+    case 'kill':
+      await moveManifest(node.id, kind, 'away');
+      return signalHosted(node.id, member, 'KILL');
+    case 'stop':
+      return moveManifest(node.id, kind, 'away');
+    case 'start':
+      return moveManifest(node.id, kind, 'back');
+    case 'pause':
+      return signalHosted(node.id, member, 'STOP');
+    case 'resume':
+      return signalHosted(node.id, member, 'CONT');
+    case 'cut':
+    case 'reconnect':
+      refuseToCutPod(member, node.member);
+  }
+}
+
+function logOfContainer(id: string): MemberLog {
+  let until = '';
+  return {
+    written() {
+      until = new Date().toISOString();
+      return outputOf(['docker', 'logs', '--until', until, id]);
+    },
+    coming: () => outputOf(['docker', 'logs', '--follow', '--since', until, id]),
+  };
+}
+
+const UNITS: Readonly<Record<string, number>> = { B: 1, KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 };
+
+/** Parses lines such as `3f4e…|12.50%|59.4MiB / 7.6GiB`. */
+export function parseStats(text: string): ReadonlyMap<string, Omit<Usage, 'members'>> {
+  return new Map(
+    text.split('\n').flatMap((line) => {
+      const [, id, percent, amount, unit = ''] =
+        /^([0-9a-f]+)\|([\d.]+)%\|([\d.]+)([KMG]?i?B)/.exec(line) ?? [];
+      if (id === undefined) return [];
+      const memoryBytes = Math.round(Number(amount) * (UNITS[unit] ?? 1));
+      return [[id, { cpuNanoCores: Math.round(Number(percent) * 1e7), memoryBytes }] as const];
+    }),
+  );
+}

@@ -1,0 +1,35 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import type { Clock, Logger } from '@kubelab/component-base';
+import type { ContainerLab } from './container-lab.ts';
+import { ContainerRoutes } from './host-routes.ts';
+import type { Container } from './list.ts';
+
+/** The containers are also listed at this interval, in case an event was lost. */
+const RELIST_MS = 60_000;
+
+/** Caches the list of a lab's containers until the engine reports a change, and keeps the host routes to `networks` up to date. */
+export function watchContainers(lab: ContainerLab, networks: readonly string[], clock: Clock, log: Logger) {
+  const routes = new ContainerRoutes(networks, log);
+  let events: ChildProcess | undefined;
+  let known: Container[] | undefined;
+  let knownMs = 0;
+  return {
+    async read(): Promise<readonly Container[]> {
+      const { filter, image } = await lab.own();
+      if (events === undefined) {
+        events = spawn('docker', ['events', '--filter', 'type=container', ...filter], {
+          stdio: ['ignore', 'pipe', 'ignore'],
+        });
+        events.stdout?.on('data', () => (known = undefined));
+        events.once('error', () => undefined).once('close', () => (events = undefined));
+      }
+      if (known === undefined || clock.monotonic() - knownMs > RELIST_MS) {
+        knownMs = clock.monotonic();
+        known = await lab.containers();
+        void routes.follow(image, known);
+      }
+      return known;
+    },
+    stop: () => void events?.kill(),
+  };
+}

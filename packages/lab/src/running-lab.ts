@@ -1,0 +1,67 @@
+import type { MemberKind, MemberPlan } from './core/plan.ts';
+import type { MemberState } from './drivers/driver.ts';
+import type { Operation } from './fault-log.ts';
+import type { Site } from './saves/site.ts';
+import type { Readable } from 'node:stream';
+
+/**
+ * A running lab as the control service sees it. A supervisor provides this from the plan and the driver. The image server has no plan, so
+ * it provides this from the labels of the lab's containers.
+ */
+export interface RunningLab {
+  /** The lab's images folder, which also holds its saves and its fault log. */
+  readonly images: string;
+  status(): Promise<{
+    readonly name: string;
+    readonly driver: string;
+    readonly members: readonly RunningMember[];
+  }>;
+  /** Throws an error for the user if the operation is not possible. */
+  operate(member: string, operation: Operation): Promise<void>;
+  etcdAccess(): Promise<StoreAccess>;
+  /** Throws an error for the user if the etcd members do not serve their Raft logs. */
+  requireRaftLog?(): Promise<void>;
+  /** `component` selects the member's lines if it shares its log with others. */
+  logs(): Promise<
+    readonly (ShownMember & { readonly log: MemberLog; readonly component?: string | undefined })[]
+  >;
+  usage(): Promise<readonly Usage[]>;
+  site(): Promise<Site>;
+}
+
+export interface RunningMember {
+  readonly name: string;
+  readonly kind: MemberKind;
+  readonly state: MemberState;
+  readonly pid?: number | undefined;
+  readonly isCut: boolean;
+  /** The path of the upstream program, if the member is not kubelab's own. */
+  readonly program?: string | undefined;
+  /** Set for leaders that cannot be found from a Lease: upstream's programs, and members that hold no election. */
+  readonly isLeader?: true | undefined;
+}
+
+/** The properties of a member that are needed to show it as a pod. */
+export type ShownMember = Pick<MemberPlan, 'name' | 'kind' | 'index' | 'address'>;
+
+/** The URLs of the etcd members by name, and a client certificate for them. */
+export interface StoreAccess {
+  readonly urls: ReadonlyMap<string, string>;
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+export interface MemberLog {
+  /** The lines that have been written so far. */
+  written(): Readable | Promise<Readable>;
+  /** Everything after the end of `written()`. It continues until the stream is destroyed. */
+  coming(): Readable | Promise<Readable>;
+}
+
+/** The resource usage of one process or container, and the members that run in it. */
+export interface Usage {
+  readonly members: readonly ShownMember[];
+  readonly cpuNanoCores: number;
+  readonly memoryBytes: number;
+}

@@ -1,0 +1,97 @@
+import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import type { ApiClient } from '@kubelab/lab/api';
+import {
+  JOIN_LINKS,
+  type MarkedNode,
+  marksPatch,
+  type NodeLink,
+  type NodeMarks,
+  parseLinks,
+} from '@kubelab/lab/plan';
+
+export interface Connection {
+  readonly api: ApiClient;
+  /** The API's URL, `https://host:port`. */
+  readonly server: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Applies the lab's labels and taints to each Node that registers, even after it was deleted. Returns a function that stops this. */
+export function keepMarks(
+  connection: Connection,
+  marks: () => Promise<Readonly<Record<string, NodeMarks>>>,
+): () => void {
+  const url = `${connection.server}/api/v1/nodes`;
+  return followList(connection, {
+    url,
+    // The pause keeps a large lab from listing its nodes all the time.
+    pauseMs: { min: 2000, max: 2000 },
+    failure: 'node labels and taints are not applied yet',
+    async apply(nodes: readonly MarkedNode[]) {
+      const wanted = new Map(Object.entries(await marks()));
+      for (const node of nodes) {
+        const own = wanted.get(node.metadata.name);
+        const patch = own === undefined ? undefined : marksPatch(node, own);
+        if (patch !== undefined) await connection.api.ask('PATCH', `${url}/${node.metadata.name}`, patch);
+      }
+    },
+  });
+}
+
+/** Nodes on other machines write their ends of the VXLAN links into a ConfigMap. This calls `apply` whenever it changes. */
+export function keepLinks(
+  connection: Connection,
+  apply: (links: readonly NodeLink[]) => Promise<void>,
+): () => void {
+  const selector = encodeURIComponent(`metadata.name=${JOIN_LINKS}`);
+  return followList(connection, {
+    url: `${connection.server}/api/v1/namespaces/kube-system/configmaps?fieldSelector=${selector}`,
+    pauseMs: { min: 500, max: 30_000 },
+    failure: 'links to other machines are not known yet',
+    apply: ([found]: readonly { readonly data?: Record<string, string> }[]) => apply(parseLinks(found?.data)),
+  });
+}
+
+interface FollowedList<T> {
+  readonly url: string;
+  /** The pause before the next list. It doubles after each failure. */
+  readonly pauseMs: { readonly min: number; readonly max: number };
+  /** The log message for a failure. */
+  readonly failure: string;
+  apply(items: readonly T[]): Promise<void>;
+}
+
+/** Lists the objects, applies them, and repeats both after the first watch event. Returns a function that stops it. */
+function followList<T>({ api, clock, log }: Connection, list: FollowedList<T>): () => void {
+  const { url } = list;
+  let pauseMs = list.pauseMs.min;
+  let timer: Timer | undefined;
+  let isStopped = false;
+  const later = () => {
+    if (!isStopped) timer = clock.setTimer(pauseMs, () => void read());
+  };
+  const read = async () => {
+    try {
+      const { metadata, items } = (await api.ask('GET', url)) as {
+        metadata: { resourceVersion: string };
+        items: T[];
+      };
+      await list.apply(items);
+      pauseMs = list.pauseMs.min;
+      if (isStopped) return;
+      const query = `${url.includes('?') ? '&' : '?'}watch=true&resourceVersion=${metadata.resourceVersion}`;
+      const watch = api.watch(url + query, { event: () => watch.destroy(), close: later });
+    } catch (error) {
+      log.debug(list.failure, { err: errorMessage(error) });
+      pauseMs = Math.min(pauseMs * 2, list.pauseMs.max);
+      later();
+    }
+  };
+  void read();
+  return () => {
+    isStopped = true;
+    timer?.cancel();
+    api.close();
+  };
+}

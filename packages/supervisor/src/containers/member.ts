@@ -1,0 +1,83 @@
+import { dirname } from 'node:path';
+import type { ComponentContext, ComponentOptions } from '@kubelab/component-base';
+import { giveFilesToUser, images, startImageServer } from '@kubelab/images/member';
+import { ApiClient, identityOf } from '@kubelab/lab/api';
+import { ContainerLab, shownMember, watchContainers } from '@kubelab/lab/docker';
+import { SaveFolder, saveWhenReady } from '@kubelab/lab/saves';
+import { keepMarks } from '../cluster/nodes.ts';
+import { MemberPods } from '../cluster/member-pods.ts';
+import { labControl } from '../control/lab-control.ts';
+import { serveControl } from '../control/serve.ts';
+import { podsOfMember } from '../core/member-pods.ts';
+
+const flags = {
+  ...images.flags,
+  'member-pods-server': {
+    type: 'string',
+    description: "the URL of the API server in which the lab's containers are shown as pods",
+  },
+  'host-routes': {
+    type: 'list',
+    default: [],
+    description: 'the pod and Service networks that the Docker host routes through a node',
+  },
+} as const;
+
+type Context = ComponentContext<typeof flags>;
+
+const CONTROL_PATHS = /^\/(v1\/(lab|members|saves|back)|containerLogs|stats)\b/;
+
+/**
+ * `kubelab images`. In a lab of containers, the engine restarts the members, and the supervisor's other tasks need the engine's socket.
+ * Only the image server has that socket, so these tasks run in its process, and the control service shares its port.
+ */
+export const containerSupervisor: ComponentOptions<typeof flags> = {
+  ...images,
+  flags,
+  async start(context) {
+    const lab = new ContainerLab(context.flags['images-dir']);
+    const control = labControl(lab);
+    await startImageServer(context, (request, response) =>
+      CONTROL_PATHS.test(request.url ?? '')
+        ? serveControl(control, identityOf(request), request, response)
+        : undefined,
+    );
+    const server = context.flags['member-pods-server'];
+    if (server === undefined) return;
+    showMembers(lab, server, context);
+    makeFirstSave(lab, context).catch((err: unknown) =>
+      context.log.warn("could not save the lab's initial state", { err }),
+    );
+  },
+};
+
+/** Shows the members as pods, and gives the nodes their labels and taints. */
+function showMembers(lab: ContainerLab, server: string, { flags, clock, log, onStop }: Context): void {
+  const pki = dirname(flags['client-ca-file']);
+  const watch = watchContainers(lab, flags['host-routes'], clock, log);
+  const read = async () => {
+    const members = (await watch.read()).toSorted((a, b) => (a.member < b.member ? -1 : 1));
+    return {
+      server,
+      wanted: members.flatMap((each) => podsOfMember(shownMember(each), () => each.command)),
+      processes: members.map(({ member, state, pid, restarts, exitCode }) => ({
+        name: member,
+        state: state === 'restarting' ? ('waiting' as const) : state,
+        pid,
+        restarts,
+        lastEnd: `exit ${exitCode}`,
+      })),
+    };
+  };
+  const pods = new MemberPods({ clock, log, pki, read });
+  pods.start();
+  onStop(watch.stop);
+  onStop(() => pods.stop());
+  onStop(keepMarks({ api: new ApiClient(pki, 'members'), server, clock, log }, () => lab.nodeMarks()));
+}
+
+async function makeFirstSave(lab: ContainerLab, context: Context): Promise<void> {
+  if (!new SaveFolder(lab.images).isFirstDue) return;
+  if (!(await lab.isSetUpByCommand())) await saveWhenReady(await lab.site(), context.signal);
+  await giveFilesToUser(context);
+}

@@ -1,0 +1,39 @@
+import { lastFault, type RunningLab } from '@kubelab/lab';
+import { isTurnTaken, SaveFolder } from '@kubelab/lab/saves';
+import { memberOfPod } from '../core/member-pods.ts';
+import { usageOfPods } from './member-usage.ts';
+import type { LabControl, StoreStatus } from './serve.ts';
+import { StoreReader } from './store-status.ts';
+
+/** The operations of the control service, for labs of every driver. */
+export function labControl(lab: RunningLab): LabControl {
+  const store = new StoreReader(() => lab.etcdAccess());
+  return {
+    async read() {
+      // The lab is shown even if etcd cannot be reached yet.
+      const [{ members, ...names }, stores] = await Promise.all([
+        lab.status(),
+        store.read().catch(() => new Map<string, StoreStatus>()),
+      ]);
+      return {
+        ...names,
+        members: members.map((each) =>
+          each.state === 'running' ? { ...each, store: stores.get(each.name) } : each,
+        ),
+        lastFault: await lastFault(lab.images),
+        isBusy: await isTurnTaken(new SaveFolder(lab.images).path),
+      };
+    },
+    async log(member, since) {
+      await lab.requireRaftLog?.();
+      return store.log(member, since);
+    },
+    async podLog(podName) {
+      const found = memberOfPod(await lab.logs(), podName);
+      return found && { log: found.member.log, component: found.member.component ?? found.component };
+    },
+    usage: async () => usageOfPods(await lab.usage()),
+    site: () => lab.site(),
+    operate: (member, operation) => lab.operate(member, operation),
+  };
+}
