@@ -4,6 +4,7 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
+import { describeLab } from './core/description.ts';
 import { balancerOf, fromHost } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
 import { sendRequest } from './request.ts';
@@ -108,4 +109,29 @@ export async function openApiStream(lab: DriverLab, path: string): Promise<Incom
   if (response.statusCode === 200) return response;
   const body = await text(response);
   throw new Error(/"message":"((?:[^"\\]|\\.)*)"/.exec(body)?.[1] ?? `${response.statusCode} ${body}`);
+}
+
+const METRICS_MS = 3000;
+
+/**
+ * The names of upstream's schedulers and controller managers that lead. Their Leases name a host and a random number, so each process is
+ * asked for its metrics. One that does not answer is not counted.
+ */
+export async function upstreamLeaders(lab: DriverLab): Promise<string[]> {
+  const elected = describeLab(lab.plan).members.filter(
+    ({ kind, program }) => (kind === 'scheduler' || kind === 'controller-manager') && program !== undefined,
+  );
+  if (elected.length === 0) return [];
+  const { identity } = await adminAccess(lab);
+  const metrics = await Promise.all(
+    elected.map((member) => {
+      const url = `https://${fromHost(lab.plan, member, 'https')}/metrics`;
+      return sendRequest(url, { ...identity, signal: AbortSignal.timeout(METRICS_MS) })
+        .then(text)
+        .catch(() => '');
+    }),
+  );
+  return elected
+    .filter((_, i) => /^leader_election_master_status\{.*\} 1$/m.test(metrics[i] ?? ''))
+    .map(({ name }) => name);
 }

@@ -1,5 +1,5 @@
 /** What was done to a lab's members on request, and when. A recording shows it. */
-import { open, readFile } from 'node:fs/promises';
+import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** The operations on members that the command line and the dashboard offer. */
@@ -62,4 +62,26 @@ export async function loggedResets(images: string): Promise<LoggedReset[]> {
   const text = await readFile(join(images, FILE), 'utf8').catch(() => '');
   const lines = text.match(/^\{"atMs":\d+,"revisions":\[\d+,\d+\]\}$/gm) ?? [];
   return lines.map((line) => JSON.parse(line) as LoggedReset);
+}
+
+/** The dashboard notices a fault up to a second late, so it reads the exact time from this file. */
+const LAST_FAULT_FILE = 'last-fault.json';
+
+export interface LastFault {
+  readonly member: string;
+  /** Milliseconds since 1970. */
+  readonly atMs: number;
+}
+
+/** A fault is caused even where it cannot be noted. */
+export async function noteFault(images: string, member: string): Promise<void> {
+  await writeFile(join(images, LAST_FAULT_FILE), JSON.stringify({ member, atMs: Date.now() })).catch(
+    () => undefined,
+  );
+}
+
+export async function lastFault(images: string): Promise<LastFault | undefined> {
+  return readFile(join(images, LAST_FAULT_FILE), 'utf8')
+    .then((text) => JSON.parse(text) as LastFault)
+    .catch(() => undefined);
 }

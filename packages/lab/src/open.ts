@@ -2,10 +2,9 @@ import { nearest, UsageError } from '@kubelab/component-base';
 import { COMPOSE_LAB } from './compose/plan.ts';
 import { describeLab } from './core/description.ts';
 import { listNames, namesOf } from './core/member-ranges.ts';
-import { findMember, type LabPlan, type MemberPlan } from './core/plan.ts';
-import type { OpenLab } from './drivers/driver.ts';
-import { driverOf } from './drivers/index.ts';
-import { LabFolder, labNames, type LabState } from './folder/folder.ts';
+import { type DriverName, findMember, type LabPlan, type MemberPlan } from './core/plan.ts';
+import type { Driver, OpenLab } from './drivers/driver.ts';
+import { type LabFolder, labNames, type LabState } from './folder/folder.ts';
 
 export type { OpenLab };
 
@@ -68,4 +67,17 @@ export async function setDown(
   // The engine remembers it for Compose, and a state would make the folder one that `kubelab down` removes.
   if (!describeLab(lab.plan).managesMembers) return;
   await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
+}
+
+/** Only loads the driver that is used. With a folder, the driver is set up for the engine of that lab. */
+export async function driverOf(name: DriverName, folder?: LabFolder): Promise<Driver> {
+  switch (name) {
+    case 'docker':
+      if (folder !== undefined) await (await import('./drivers/docker/lab-engine.ts')).useEngineOf(folder);
+      return new (await import('./drivers/docker/driver.ts')).DockerDriver();
+    case 'netns':
+      return new (await import('./drivers/netns/driver.ts')).NetnsDriver();
+    case 'hollow':
+      return new (await import('./drivers/hollow/driver.ts')).HollowDriver();
+  }
 }

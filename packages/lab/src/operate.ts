@@ -1,7 +1,6 @@
 import type { MemberPlan } from './core/plan.ts';
 import { requireOwnContainers } from './drivers/docker/shared-container.ts';
-import { logFault, type Operation, OPERATIONS } from './fault-log.ts';
-import { noteFault } from './last-fault.ts';
+import { logFault, noteFault, type Operation, OPERATIONS } from './fault-log.ts';
 import { type OpenLab, setDown } from './open.ts';
 
 export { type Operation, OPERATIONS };

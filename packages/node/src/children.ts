@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { addressAt, ofFamily, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { DAEMON_CONFIG } from '@kubelab/lab/folder';
-import { KUBE_PROXY_OPTIONS } from '@kubelab/lab/plan';
+import { flagList, type FlagValues, KUBE_PROXY_OPTIONS } from '@kubelab/lab/plan';
 import type { NodeFlags } from './flags.ts';
 
 /** One process of a node: either `kubelab` with these words or another program. */
@@ -13,7 +13,7 @@ export interface ChildCommand {
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
-/** The folder of static pods, as with kubeadm. A hollow node has no /etc of its own. */
+/** The folder of static pods, as with kubeadm. */
 export const MANIFESTS = '/etc/kubernetes/manifests';
 
 /** The file in which the kubelet passes the pod CIDR to the process that starts the engine. */
@@ -39,7 +39,7 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
   const pki = `${flags['config-dir']}/pki`;
   const images = flags['images-endpoint'];
   const bootstrap = flags['bootstrap-kubeconfig'];
-  const words: FlagValues = {
+  const words: Record<string, FlagValues[string]> = {
     kubeconfig: `${flags['config-dir']}/kubelet.conf`,
     master: flags.master,
     'hostname-override': flags.name,
@@ -63,16 +63,19 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'node-capacity': flags['node-capacity'],
     'node-lease-duration-seconds': flags['node-lease-duration-seconds'],
     'node-status-update-frequency': `${flags['node-status-update-frequency']}ms`,
-    'manage-network': String(flags.runtime !== 'hollow' && flags.cni !== 'none'),
-    'pod-manifest-path': `${flags.runtime === 'hollow' ? flags['data-dir'] : ''}${MANIFESTS}`,
+    'manage-network': flags.cni !== 'none',
+    'pod-manifest-path': MANIFESTS,
     'removed-pod-logs-max': flags['removed-pod-logs-max'],
   };
   const gates = flags['feature-gates'];
   if (gates.length > 0) words['feature-gates'] = gates.join(',');
   words['pod-cidr'] = flags['pod-cidr'];
-  // Otherwise the node would show the machine's own logs.
-  if (flags.runtime === 'hollow') words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
-  else {
+  if (flags.runtime === 'hollow') {
+    // A hollow node shares the machine's network, /etc and /var/log, and must not touch them.
+    words['manage-network'] = false;
+    words['pod-manifest-path'] = `${flags['data-dir']}${MANIFESTS}`;
+    words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
+  } else {
     // The disk belongs to the machine. Its fill level is no reason to evict a lab's pods or remove its images.
     words['eviction-hard'] = 'memory.available<100Mi';
     words['eviction-pressure-transition-period'] = '30s';
@@ -92,14 +95,14 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     const [name = '', ...value] = text.split('=');
     words[name] = value.join('=');
   }
-  return { name: 'kubelet', args: ['kubelet', ...flagWords(words)] };
+  return { name: 'kubelet', args: ['kubelet', ...flagList(words)] };
 }
 
 /** One process for kube-proxy, DNS and the ingress, with the flags that each would have alone. */
 export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
   const config = flags['config-dir'];
   const helperWords = (name: string, own: FlagValues) =>
-    flagWords({ kubeconfig: `${config}/${name}.conf`, master: flags.master, ...own }, `--${name}-arg=`);
+    flagList({ kubeconfig: `${config}/${name}.conf`, master: flags.master, ...own }, `--${name}-arg=`);
   const bindAddress = splitList(nodeIp)[0] ?? '';
   const proxy = helperWords('kube-proxy', {
     'hostname-override': flags.name,
@@ -158,7 +161,7 @@ export function dockerdCommand(
     'log-level': 'warn',
     'cgroup-parent': flags['cgroup-parent'],
   };
-  return { name: 'dockerd', program: 'dockerd', args: flagWords(words), env };
+  return { name: 'dockerd', program: 'dockerd', args: flagList(words), env };
 }
 
 /** An engine's bridge always has an IPv4 network: in an IPv6 cluster one that leads nowhere. */
@@ -172,16 +175,8 @@ function bridgeNetworks(podCidr: string): Record<string, string> {
 }
 
 /** The first address of the CIDR with its prefix length: `10.244.3.0/24` → `10.244.3.1/24`. */
-export function bridgeAddress(podCidr: string): string {
+function bridgeAddress(podCidr: string): string {
   const network = parseNetwork(podCidr);
   if (network === undefined) throw new Error(`invalid CIDR "${podCidr}"`);
   return `${addressAt(network, 1)}/${network.prefixBits}`;
-}
-
-type FlagValues = Record<string, string | number | undefined>;
-
-function flagWords(flags: FlagValues, prefix = '--'): string[] {
-  return Object.entries(flags).flatMap(([name, value]) =>
-    value === undefined ? [] : `${prefix}${name}=${value}`,
-  );
 }

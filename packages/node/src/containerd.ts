@@ -6,7 +6,7 @@ import type { ChildCommand } from './children.ts';
 import { BRIDGE_PLUGIN, type CniFolders, mountCniFolders } from './cni-folders.ts';
 import type { NodeFlags } from './flags.ts';
 
-export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
+const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 
 /** With these files `crictl` and `nerdctl` find the node's pods without flags. */
 const CLIENT_FILES = {

@@ -33,17 +33,6 @@ export const node: ComponentOptions<typeof nodeFlags> = {
   summary: "Starts a node's kubelet, container engine, kube-proxy, DNS and ingress, and keeps them running.",
   flags: nodeFlags,
   async start({ flags, env, log, clock, signal, onStop }) {
-    // A hollow node shares the machine's environment, so engine, rules and settings must not be changed.
-    const isHollow = flags.runtime === 'hollow';
-    // 1. Prepare the engine's environment: writable cgroups, no stale sockets, IP forwarding.
-    if (!isHollow) await prepareNode(flags, log);
-    const settings = isHollow ? {} : await readEngineSettings(flags['config-dir']);
-    const networks = [flags['cluster-cidr'], flags['service-cluster-ip-range']];
-    const engine = { ...settings, env: engineEnvironment(settings, env, networks) };
-    if (!isHollow) {
-      await writeDaemonConfig(engine);
-      await placeMounts(engine.mounts ?? []);
-    }
     const own =
       flags['node-ip'] === undefined
         ? ownNodeAddresses(networkInterfaces(), flags['cluster-cidr'])
@@ -57,11 +46,19 @@ export const node: ComponentOptions<typeof nodeFlags> = {
       // The processes share a group, so that a node dies as a whole.
       manager.start(child.name, { ...words, argv0, env: child.env, sharesGroup: true });
     };
-    if (!isHollow && flags['registry-forward'] !== undefined)
+    // A hollow node shares the machine's environment, so it must not change any mounts, rules or settings.
+    if (flags.runtime === 'hollow') return keep(kubeletCommand(flags, own));
+    // 1. Prepare the engine's environment: writable cgroups, no stale sockets, IP forwarding.
+    await prepareNode(flags, log);
+    const settings = await readEngineSettings(flags['config-dir']);
+    const networks = [flags['cluster-cidr'], flags['service-cluster-ip-range']];
+    const engine = { ...settings, env: engineEnvironment(settings, env, networks) };
+    await writeDaemonConfig(engine);
+    await placeMounts(engine.mounts ?? []);
+    if (flags['registry-forward'] !== undefined)
       onStop(await forwardRegistry(flags['registry-forward'], log));
     // 2. Start the kubelet, which registers the Node. On a first start it provides the pod CIDR.
     keep(kubeletCommand(flags, own));
-    if (isHollow) return;
     const podCidr = await waitForFile(podCidrFile(flags), clock, signal);
     // 3. Start the engine, whose bridge uses the pod CIDR, and the process for Services, DNS and Ingresses.
     const isContainerd = flags.runtime === 'containerd';

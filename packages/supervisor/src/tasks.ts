@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ApiClient } from '@kubelab/lab/api';
 import { recordedMarks } from '@kubelab/lab/folder';
-import { applyLinks, HostRoutes } from '@kubelab/lab/netns';
+import { applyLinks, keepHostRoutes } from '@kubelab/lab/netns';
 import { describeLab, fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import type { StopTask } from './background-task.ts';
 import { MemberPods } from './cluster/member-pods.ts';
@@ -69,9 +69,7 @@ export async function keepRoutes({ folder, manager, clock, log }: KeptMembers): 
   const isUp = ({ name }: MemberPlan) =>
     !existsSync(folder.cutFile(name)) &&
     manager.list().some((process) => process.name === name && process.state === 'running');
-  const routes = new HostRoutes({ clock, log, isUp, readPlan: async () => (await folder.read())?.plan });
-  routes.start();
-  return () => routes.stop();
+  return keepHostRoutes({ clock, log }, async () => (await folder.read())?.plan, isUp);
 }
 
 /** The URL of the lab's API. A folder that only holds a node of another lab has none. */

@@ -9,7 +9,7 @@ import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
 import { flushFolder } from '../folder/flush.ts';
 import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
-import { labPkiPlan } from '../folder/pki-plan.ts';
+import { labPkiPlan } from '../folder/pki.ts';
 import { askEngine } from '../drivers/docker/engine-api.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
 import { composePlan } from './plan.ts';

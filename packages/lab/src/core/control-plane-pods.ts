@@ -7,7 +7,7 @@ import type { LabPlan, MemberKind, MemberPlan } from './plan.ts';
 import type { NodeSettings } from './settings.ts';
 import { PROGRAM_NAMES } from './upstream.ts';
 
-export const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane';
+const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane';
 /** The image is empty, because programs and libraries are mounted from the machine. */
 export const MEMBER_IMAGE = 'kubelab/member:1';
 

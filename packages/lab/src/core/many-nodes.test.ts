@@ -4,8 +4,7 @@ import { SMALL_LAB, testAllocator, testPlan } from '../testing/plans.ts';
 import { memberCommand } from './member-command.ts';
 import { asRanges, listNames, namesOf } from './member-ranges.ts';
 import { membersOf } from './plan.ts';
-import { extendPlan } from './planning.ts';
-import { relocatePlan } from './relocate-plan.ts';
+import { extendPlan, relocatePlan } from './planning.ts';
 import { clocksOf, clocksOfLab } from './timings.ts';
 
 const hollow = (nodes: number) => testPlan({ driver: 'hollow', nodes });

@@ -1,6 +1,5 @@
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
-import { controlUrl, dashboardFlags } from './dashboard-command.ts';
 import { describeLab, describeMember } from './description.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
 import { KUBE_PROXY_OPTIONS } from './kube-proxy-options.ts';
@@ -69,14 +68,7 @@ function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): stri
     case 'node':
       return ['node', ...nodeFlags(plan, member, paths)];
     case 'dashboard':
-      return [
-        'dashboard',
-        ...flagList({
-          ...dashboardFlags(plan, member, paths.config),
-          'published-web-ports': publishedWebPorts(plan),
-          ...metricsPort(plan, member),
-        }),
-      ];
+      return ['dashboard', ...dashboardFlags(plan, member, paths)];
   }
 }
 
@@ -165,10 +157,9 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
 function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string, string | undefined>> {
   const port = member.ports.metrics;
   if (port === undefined) return {};
-  const servers = membersOf(plan, 'apiserver').map((apiserver) => `https://${inside(apiserver, 'rest')}`);
   return {
     'metrics-bind-address': `${listenHost(member)}:${port}`,
-    'metrics-access-servers': servers.join(','),
+    'metrics-access-servers': restServers(plan),
   };
 }
 
@@ -398,10 +389,47 @@ function listenHost(member: MemberPlan): string {
   return member.address ?? '0.0.0.0';
 }
 
-type FlagValues = Readonly<Record<string, string | number | boolean | undefined>>;
+export type FlagValues = Readonly<Record<string, string | number | boolean | undefined>>;
 
-function flagList(flags: FlagValues): string[] {
+/** Formats flags as `--name=value`, and leaves out those that are undefined. */
+export function flagList(flags: FlagValues, prefix = '--'): string[] {
   return Object.entries(flags).flatMap(([name, value]) =>
-    value === undefined ? [] : [`--${name}=${value}`],
+    value === undefined ? [] : [`${prefix}${name}=${value}`],
   );
+}
+
+function dashboardFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): string[] {
+  return flagList({
+    lab: plan.name,
+    listen: `${describeLab(plan).publishesPorts ? '0.0.0.0' : '127.0.0.1'}:${member.ports.http}`,
+    servers: restServers(plan),
+    'certificate-authority': `${config}/pki/ca.crt`,
+    'client-certificate': `${config}/pki/dashboard.crt`,
+    'client-key': `${config}/pki/dashboard.key`,
+    control: controlUrl(plan, member),
+    'published-web-ports': publishedWebPorts(plan),
+    ...metricsPort(plan, member),
+  });
+}
+
+function restServers(plan: LabPlan): string {
+  return membersOf(plan, 'apiserver')
+    .map((apiserver) => `https://${inside(apiserver, 'rest')}`)
+    .join(',');
+}
+
+/**
+ * The URL of the service that operates on members. In a lab of containers it is the image server, which has access to the engine's socket.
+ * In other labs it is the supervisor.
+ */
+function controlUrl(plan: LabPlan, member: MemberPlan | undefined): string | undefined {
+  if (describeLab(plan).hasSupervisor)
+    return member === undefined ? undefined : `https://127.0.0.1:${member.ports.control}`;
+  const images = membersOf(plan, 'images')[0];
+  return images === undefined ? undefined : `https://${inside(images, 'https')}`;
+}
+
+/** The URL of the page for a browser on this machine. */
+export function pageUrl(plan: LabPlan, member: MemberPlan): string {
+  return `http://${fromHost(plan, member, 'http')}`;
 }

@@ -39,7 +39,23 @@ export const MEMBER_KINDS: readonly MemberKind[] = [
   'dashboard',
 ];
 
-export interface LabPlan extends PartChoices, KubeProxyOptions {
+/** Options that are copied from a request into the plan as they are. An existing lab keeps those that a later `up` does not set. */
+export interface LabOptions extends KubeProxyOptions {
+  /** The loopback port of the proxy that has the administrator's identity, if one was requested. */
+  readonly insecurePort?: number | undefined;
+  /** Where the API is reached besides loopback; absent: nowhere. */
+  readonly listen?: ApiListener | undefined;
+  readonly registries?: RegistrySettings | undefined;
+  /** `Name=true`, for all members; `group/version=true`, for the API servers. */
+  readonly featureGates?: readonly string[] | undefined;
+  readonly runtimeConfig?: readonly string[] | undefined;
+  /** The size of the logs that each node keeps of removed pods. The default is 100Mi. */
+  readonly keptLogs?: string | undefined;
+  /** How long the store keeps past revisions for the dashboard's time bar. The default is 30 minutes. */
+  readonly historyMs?: number | undefined;
+}
+
+export interface LabPlan extends PartChoices, LabOptions {
   readonly name: string;
   /** The lab's name in everything that labs of all homes share, if another lab of this machine has its own name there. */
   readonly nameOnMachine?: string | undefined;
@@ -66,18 +82,6 @@ export interface LabPlan extends PartChoices, KubeProxyOptions {
   readonly runtime?: NodeRuntime | undefined;
   /** Present if the user installs the CNI plugin. */
   readonly cni?: 'none' | undefined;
-  /** The loopback port of the proxy that has the administrator's identity, if one was requested. */
-  readonly insecurePort?: number | undefined;
-  /** Where the API is reached besides loopback; absent: nowhere. */
-  readonly listen?: ApiListener | undefined;
-  readonly registries?: RegistrySettings | undefined;
-  /** `Name=true`, for all members; `group/version=true`, for the API servers. */
-  readonly featureGates?: readonly string[] | undefined;
-  readonly runtimeConfig?: readonly string[] | undefined;
-  /** The size of the logs that each node keeps of removed pods. The default is 100Mi. */
-  readonly keptLogs?: string | undefined;
-  /** How long the store keeps past revisions for the dashboard's time bar. The default is 30 minutes. */
-  readonly historyMs?: number | undefined;
   /** The lab that this plan's only member, a node, has joined. */
   readonly joined?: JoinedLab | undefined;
   /** Present in the lab of `docker compose up`. That plan is read from the engine for each command, and never stored. */

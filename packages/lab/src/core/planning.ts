@@ -2,11 +2,12 @@
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { splitList } from '@kubelab/component-base/ip';
 import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
+import { describeLab } from './description.ts';
 import { labNetworks, withRoomFor } from './ip-family.ts';
-import { type KubeProxyOptions, kubeProxyOptionsOf } from './kube-proxy-options.ts';
+import { kubeProxyOptionsOf } from './kube-proxy-options.ts';
 import {
-  type ApiListener,
   hostAddress,
+  type LabOptions,
   type LabPlan,
   MEMBER_KINDS,
   type MemberKind,
@@ -23,13 +24,12 @@ import type {
   LabNetwork,
   NodeRuntime,
   NodeSettings,
-  RegistrySettings,
   Timings,
 } from './settings.ts';
 import { sharedProcessOf } from './shared-processes.ts';
 import { isUpstream, type PartChoices } from './upstream.ts';
 
-export interface LabRequest extends KubeProxyOptions {
+export interface LabRequest extends LabOptions {
   readonly name: string;
   readonly kindCluster?: string | undefined;
   readonly driver: DriverName;
@@ -42,21 +42,14 @@ export interface LabRequest extends KubeProxyOptions {
   readonly nodeMemory: string;
   readonly runtime?: NodeRuntime | undefined;
   readonly cni?: LabCni | undefined;
-  readonly insecurePort?: number | undefined;
   /** The loopback port of the API. */
   readonly apiPort?: number | undefined;
-  readonly listen?: ApiListener | undefined;
   /** The settings of `node-1`, `node-2` and so on. The list may be shorter than the number of nodes. */
   readonly nodeSettings?: readonly NodeSettings[] | undefined;
   /** For every node that is added. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
   readonly network?: LabNetwork | undefined;
   readonly ipFamily?: LabIpFamily | undefined;
-  readonly registries?: RegistrySettings | undefined;
-  readonly featureGates?: readonly string[] | undefined;
-  readonly runtimeConfig?: readonly string[] | undefined;
-  readonly historyMs?: number | undefined;
-  readonly keptLogs?: string | undefined;
   /** Whether the control plane runs as static pods on nodes of its own. `nodes` then counts the other nodes. */
   readonly controlPlanePods?: boolean | undefined;
   /** These replace the choices of an existing lab. Absent means unchanged. */
@@ -124,8 +117,6 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
     nodeMemory: request.nodeMemory,
     ...(request.runtime === undefined ? {} : { runtime: request.runtime }),
     ...(request.cni === 'none' ? { cni: request.cni } : {}),
-    insecurePort: request.insecurePort,
-    historyMs: request.historyMs,
     members: [],
   };
   return extendPlan(empty, request, allocate);
@@ -178,17 +169,17 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
   return {
     ...plan,
     clusterCidr: withRoomFor(wanted.node, plan.clusterCidr),
-    insecurePort: request.insecurePort ?? plan.insecurePort,
-    registries: request.registries ?? plan.registries,
-    historyMs: request.historyMs ?? plan.historyMs,
-    ...(request.listen === undefined ? {} : { listen: request.listen }),
-    ...kubeProxyOptionsOf(request),
-    ...(request.keptLogs === undefined ? {} : { keptLogs: request.keptLogs }),
-    ...(request.featureGates === undefined ? {} : { featureGates: request.featureGates }),
-    ...(request.runtimeConfig === undefined ? {} : { runtimeConfig: request.runtimeConfig }),
+    ...optionsOf(request),
     ...request.parts,
     members: [...plan.members.filter(({ kind }) => kind !== 'addons' || wanted.addons > 0), ...added],
   };
+}
+
+function optionsOf(request: LabRequest): LabOptions {
+  const { insecurePort, listen, registries, featureGates, runtimeConfig, keptLogs, historyMs } = request;
+  const options = { insecurePort, listen, registries, featureGates, runtimeConfig, keptLogs, historyMs };
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  return { ...Object.fromEntries(given), ...kubeProxyOptionsOf(request) };
 }
 
 /** The lowest free numbers of the kind. The number of a removed member is used again. */
@@ -264,4 +255,43 @@ function planLocalDashboard(plan: LabPlan, name: string, allocate: Allocator): M
 
 function countOf(plan: LabPlan, kind: MemberKind): number {
   return membersOf(plan, kind).length;
+}
+
+/** The same lab under another name and with free ports of this machine. Members keep their names and settings. Pure. */
+export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {
+  // A plan from a file does not choose programs of this machine, or a store outside the lab.
+  const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
+  // `kubelab kind` must not delete a lab that it did not create.
+  const { kindCluster: _cluster, ...own } = kept;
+  const subnet = describeLab(plan).hasMemberNetwork ? allocate.subnet() : 0;
+  const moved: LabPlan = { ...own, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
+  const move = (before: MemberPlan): MemberPlan => {
+    const { kind, index, host, process, node, published, formerRegistryPorts = [] } = before;
+    const member = planMember(moved, kind, index, allocate);
+    const former = [...formerRegistryPorts, published.registry ?? []]
+      .flat()
+      .filter((port) => port !== member.published.registry);
+    return {
+      ...member,
+      ...(host === undefined ? {} : { host }),
+      ...(process === undefined ? {} : { process }),
+      ...(node === undefined ? {} : { name: node.name ?? member.name, node }),
+      ...(former.length === 0 ? {} : { formerRegistryPorts: former }),
+    };
+  };
+  return { ...moved, members: plan.members.map(move) };
+}
+
+/** The resources that the lab needs on this machine: the same number of ports as before, and ports of nodes that were chosen by number. */
+export function requestOf(plan: LabPlan, name: string): LabRequest {
+  const count = (kind: 'node' | 'etcd' | 'apiserver') => membersOf(plan, kind).length;
+  return {
+    ...plan,
+    name,
+    insecurePort: undefined,
+    nodes: count('node'),
+    etcd: count('etcd'),
+    apiservers: count('apiserver'),
+    nodeSettings: membersOf(plan, 'node').flatMap(({ node }) => (node === undefined ? [] : [node])),
+  };
 }

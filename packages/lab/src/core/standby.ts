@@ -14,7 +14,7 @@ const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
  */
 export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' | 'standby', MemberPlan[]> {
   const isFirst = (member: MemberPlan) => members.find(({ kind }) => kind === member.kind) === member;
-  // Members that run as pods are started by their node.
+  // Static pods are started by their node.
   const isStandby = (member: MemberPlan) =>
     REPLACED_BY_ANOTHER.has(member.kind) && !isFirst(member) && member.host === undefined;
   return {

@@ -36,7 +36,6 @@ export interface TerminalOptions {
  * missing parts and leaves the existing ones alone.
  */
 export interface Driver {
-  readonly name: LabPlan['driver'];
   /** Prepares what all members need: networks, volumes, images. `tell` shows a line of progress. */
   prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
   /**

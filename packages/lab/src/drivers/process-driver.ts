@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import { existsSync, openSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { cp, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,6 +9,7 @@ import { type MemberPlan, membersOf } from '../core/plan.ts';
 import { isPart, isUpstream, onlyOwnPart } from '../core/upstream.ts';
 import { endLeftovers } from '../processes/leftovers.ts';
 import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
+import { spawnDetached } from '../processes/spawn.ts';
 import type { Place } from '../saves/volume-archive.ts';
 import { kubelabCommand } from '../self.ts';
 import { bundleMembers } from './bundle-members.ts';
@@ -29,7 +29,6 @@ const STATES: Readonly<Record<KeptState, MemberState>> = {
 
 /** The common part of `netns` and `hollow`: members are children of the lab's supervisor. */
 export abstract class ProcessDriver implements Driver {
-  abstract readonly name: Driver['name'];
   abstract prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
   abstract dockerCommand(
     lab: DriverLab,
@@ -80,16 +79,16 @@ export abstract class ProcessDriver implements Driver {
         `use "kubelab pause ${member.name}" to make it unresponsive`,
       );
     await writeFile(lab.folder.cutFile(member.name), '');
-    await this.#lookAtCutFile(lab, member);
+    await this.#readCutFile(lab, member);
   }
 
   async reconnect(lab: DriverLab, member: MemberPlan): Promise<void> {
     await rm(lab.folder.cutFile(member.name), { force: true });
     if (isUpstream(lab.plan, member.kind)) return;
-    await this.#lookAtCutFile(lab, member);
+    await this.#readCutFile(lab, member);
   }
 
-  async #lookAtCutFile(lab: DriverLab, { name }: MemberPlan): Promise<void> {
+  async #readCutFile(lab: DriverLab, { name }: MemberPlan): Promise<void> {
     const pid = (await this.status(lab)).get(name)?.pid;
     // The signal goes to the whole process group, because a hollow node consists of several processes.
     if (pid !== undefined) process.kill(-pid, 'SIGUSR2');
@@ -200,19 +199,18 @@ async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
 
 /** Starts the lab's supervisor, detached from this terminal, unless it already runs. */
 async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
-  const running = await askSupervisor(folder.socket, { op: 'status' });
-  if (running?.ok === true) return;
+  const isReady = async () => (await askSupervisor(folder.socket, { op: 'status' }))?.ok === true;
+  if (await isReady()) return;
   // The supervisor of a light lab holds its API server.
   const sizedAs = plan.light === true ? 'apiserver' : 'supervisor';
-  const { command, args } = kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs);
-  const log = openSync(folder.log('supervisor'), 'a', 0o600);
-  const child = spawn(command, args, { detached: true, stdio: ['ignore', log, log] });
-  child.unref();
+  const child = spawnDetached(
+    kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs),
+    folder.log('supervisor'),
+  );
   const untilMs = performance.now() + SUPERVISOR_START_MS;
   while (performance.now() < untilMs && child.exitCode === null) {
     await delay(20);
-    const reply = await askSupervisor(folder.socket, { op: 'status' });
-    if (reply?.ok === true) return;
+    if (await isReady()) return;
   }
   const reason = lastError(await lastLinesOf(folder.log('supervisor')));
   throw new Error(`the lab's supervisor did not start: ${reason} (see ${folder.log('supervisor')})`);

@@ -1,5 +1,6 @@
 import { connect, createServer, type Server } from 'node:net';
 import { errorMessage, listen } from '@kubelab/component-base';
+import { hasCode } from '../files.ts';
 import type { KeptProcess } from '../processes/process-manager.ts';
 
 /** Requests of the command line to a lab's supervisor: one line of JSON, answered by one line. */
@@ -29,9 +30,8 @@ export function askSupervisor(
       text === '' ? resolve(undefined) : resolve(JSON.parse(text) as SupervisorReply),
     );
     connection.on('error', (error) => {
-      const code = 'code' in error ? error.code : undefined;
       // The last two come from a supervisor that ends at this moment.
-      if (['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(String(code))) resolve(undefined);
+      if (hasCode(error, 'ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE')) resolve(undefined);
       else reject(error);
     });
   });

@@ -12,11 +12,11 @@ export {
   withMachineSettings,
   writeDaemonConfig,
 } from '../folder/engine-config.ts';
-export { EXACT, HARMLESS } from '../folder/exact-tar.ts';
+export { EXACT, HARMLESS } from '../saves/volume-archive.ts';
 export { flushLab } from '../folder/flush.ts';
 export { takeCreationLock, withRemovalLock } from '../folder/locks.ts';
 export { readProxyFiles, recordedMarks, recordMarks, writeNodeFiles } from '../folder/node-files.ts';
 export { giveToOwnerOf } from '../folder/owners.ts';
 export { ensurePki, pkiExpiry } from '../folder/pki.ts';
-export { labPkiPlan } from '../folder/pki-plan.ts';
+export { labPkiPlan } from '../folder/pki.ts';
 export { gatewayAccess, storeAccess } from '../folder/store-access.ts';

@@ -2,6 +2,6 @@
 export { readArchive } from '../images/archive.ts';
 export { checkTar, freeBytes, TarRefusal, type TarRules } from '../images/check-tar.ts';
 export { inspectInEngine, saveFromEngine } from '../drivers/docker/engine-api.ts';
-export { imageConfig } from '../images/image-config.ts';
+export { imageConfig } from '../images/empty-image.ts';
 export { normalizeImage, withTag } from '../images/reference.ts';
 export { ImageStore } from '../images/store.ts';

@@ -12,7 +12,7 @@ export {
   requireCapability,
   requireManagedMembers,
 } from '../core/description.ts';
-export { pageUrl } from '../core/dashboard-command.ts';
+export { pageUrl } from '../core/member-command.ts';
 export {
   ANY_ENGINE,
   type Engine,
@@ -60,7 +60,7 @@ export {
   kubeProxyFlags,
   kubeProxyOptionsOf,
 } from '../core/kube-proxy-options.ts';
-export { memberCommand, registryForward } from '../core/member-command.ts';
+export { flagList, type FlagValues, memberCommand, registryForward } from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
 export { type MarkedNode, marksPatch, type NodeMarks } from '../core/node-marks.ts';
 export { isNodeName, NODE_NAME_MAX, nodeNumber } from '../core/node-names.ts';
@@ -88,7 +88,7 @@ export {
 } from '../core/plan.ts';
 export { type Allocator, extendPlan, type LabRequest, planLab, planMember } from '../core/planning.ts';
 export { hasProxy, isLoopbackUrl, proxiesOf, PROXY_VARIABLES } from '../core/proxies.ts';
-export { relocatePlan, requestOf } from '../core/relocate-plan.ts';
+export { relocatePlan, requestOf } from '../core/planning.ts';
 export type {
   KubeletArgs,
   LabCni,

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
-import { chmod, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
 import { describeLab } from '../core/description.ts';
 import { type LabPlan, machineName } from '../core/plan.ts';
+import { hasCode, replaceFile } from '../files.ts';
 
 /**
  * The loopback ports, the network and the name that each lab of this machine uses, across all homes and users.
@@ -74,9 +75,7 @@ export async function claimsPathOf(folder: string): Promise<string> {
 }
 
 export async function writeClaim(claim: Claim): Promise<void> {
-  const path = `${await claimsPathOf(claim.folder)}.json`;
-  await writeFile(`${path}.new`, JSON.stringify(claim));
-  await rename(`${path}.new`, path);
+  await replaceFile(`${await claimsPathOf(claim.folder)}.json`, JSON.stringify(claim));
 }
 
 export async function withdrawClaim(folder: string): Promise<void> {
@@ -115,7 +114,7 @@ async function isKept(folder: string, claimFile: string): Promise<boolean> {
   const isGone = await stat(join(folder, 'lab.json')).then(
     () => false,
     // A folder without read permission belongs to another user's lab.
-    (error: unknown) => error instanceof Error && 'code' in error && error.code === 'ENOENT',
+    (error: unknown) => hasCode(error, 'ENOENT'),
   );
   if (!isGone) return true;
   const writtenMs = (await stat(claimFile).catch(() => undefined))?.mtimeMs ?? 0;

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { UsageError } from '@kubelab/component-base';
+import { attempt, UsageError } from '@kubelab/component-base';
 import { COMPOSE_LAB } from '../compose/plan.ts';
 import type { LabPlan } from '../core/plan.ts';
+import { hasCode, replaceFile } from '../files.ts';
 
 const STATE_FILE = 'lab.json';
 const COPY_FILE = 'lab.copy.json';
@@ -149,19 +150,15 @@ export class LabFolder {
 
   async write(state: LabState): Promise<void> {
     const text = `${JSON.stringify(state, undefined, 2)}\n`;
-    for (const file of [STATE_FILE, COPY_FILE]) {
-      const path = join(this.path, file);
-      await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
-      await rename(`${path}.new`, path);
-    }
+    for (const file of [STATE_FILE, COPY_FILE])
+      await replaceFile(join(this.path, file), text, { mode: 0o600, flush: true });
   }
 
   async #readText(file: string): Promise<string | undefined> {
     try {
       return await readFile(join(this.path, file), 'utf8');
     } catch (error) {
-      if (error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'ENOTDIR'))
-        return undefined;
+      if (hasCode(error, 'ENOENT', 'ENOTDIR')) return undefined;
       throw error;
     }
   }
@@ -184,15 +181,10 @@ export class LabFolder {
 }
 
 function parseState(text: string): LabState | undefined {
-  try {
-    const state = JSON.parse(text) as Partial<LabState> | null;
-    return state?.version === 1 && state.plan !== undefined && Array.isArray(state.down)
-      ? (state as LabState)
-      : undefined;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  const state = attempt(() => JSON.parse(text) as Partial<LabState> | null);
+  return state?.version === 1 && state.plan !== undefined && Array.isArray(state.down)
+    ? (state as LabState)
+    : undefined;
 }
 
 export function labHome(env: NodeJS.ProcessEnv = process.env): string {
@@ -206,7 +198,7 @@ export async function labNames(home = labHome()): Promise<string[]> {
       .filter((name) => LAB_NAME.test(name) && existsSync(join(home, name, STATE_FILE)))
       .sort();
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
+    if (hasCode(error, 'ENOENT')) return [];
     throw error;
   }
 }

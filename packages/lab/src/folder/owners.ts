@@ -2,6 +2,7 @@
 import { lchown, lstat, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
+import { hasCode } from '../files.ts';
 
 /**
  * Gives the folder and all that is in it to the owner of `model`, and returns the first reason why an entry kept its owner. Folders that a
@@ -18,7 +19,7 @@ export async function giveToOwnerOf(model: string, folder: string): Promise<stri
       if (entry.uid !== uid) await lchown(path, uid, gid);
     } catch (error) {
       // A file that is being written may have been renamed meanwhile.
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') refusal ??= errorMessage(error);
+      if (!hasCode(error, 'ENOENT')) refusal ??= errorMessage(error);
     }
   };
   await give(folder);

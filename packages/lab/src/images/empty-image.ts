@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
-import { imageConfig } from './image-config.ts';
 import { ImageStore } from './store.ts';
 
 /** Adds an image to the lab's images that only contains a folder for temporary files, unless it exists. */
@@ -35,4 +34,19 @@ export async function writeEmptyImage(folder: string, name: string): Promise<voi
   } finally {
     await rm(scratch, { recursive: true });
   }
+}
+
+/** The configuration of an image for this machine's processor with one layer, and its SHA-256, which is the image's id. */
+export function imageConfig(
+  layerDigest: string,
+  config: { readonly Env: readonly string[]; readonly Cmd?: readonly string[] },
+): { readonly text: string; readonly digest: string } {
+  const text = JSON.stringify({
+    architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',
+    os: 'linux',
+    config,
+    rootfs: { type: 'layers', diff_ids: [`sha256:${layerDigest}`] },
+    history: [{}],
+  });
+  return { text, digest: createHash('sha256').update(text).digest('hex') };
 }

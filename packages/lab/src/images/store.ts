@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
-import { copyFile, readFile, rename, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../files.ts';
 import { takeTurn } from '../saves/lock.ts';
 import type { EngineArchive } from './archive.ts';
 import { normalizeImage } from './reference.ts';
@@ -42,18 +43,13 @@ export class ImageStore {
     const added = images.flatMap(({ id, tags }) =>
       tags.map((tag) => [normalizeImage(tag), { id, file }] as const),
     );
-    await this.#write({ ...(await this.#read()), ...Object.fromEntries(added) });
+    const index = { ...(await this.#read()), ...Object.fromEntries(added) };
+    await replaceFile(join(this.#folder, 'index.json'), JSON.stringify(index, undefined, 2));
     return names;
   }
 
   async #read(): Promise<Index> {
     const text = await readFile(join(this.#folder, 'index.json'), 'utf8').catch(() => '{}');
     return JSON.parse(text) as Index;
-  }
-
-  async #write(index: Index): Promise<void> {
-    const path = join(this.#folder, 'index.json');
-    await writeFile(`${path}.new`, JSON.stringify(index, undefined, 2));
-    await rename(`${path}.new`, path);
   }
 }

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasCode } from '../files.ts';
 
 const ROOT = '/sys/fs/cgroup';
 
@@ -42,7 +43,6 @@ function removeTree(folder: string): void {
   try {
     rmdirSync(folder);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && (error.code === 'EBUSY' || error.code === 'ENOENT')))
-      throw error;
+    if (!hasCode(error, 'EBUSY', 'ENOENT')) throw error;
   }
 }

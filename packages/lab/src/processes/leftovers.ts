@@ -1,7 +1,8 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { attempt, type Logger } from '@kubelab/component-base';
+import { replaceFile } from '../files.ts';
 import type { KeptProcess } from './process-manager.ts';
 import { startTimeOf } from './start-time.ts';
 
@@ -27,10 +28,7 @@ export async function recordPids(
     const startTicks = pid === undefined ? undefined : await startOf(pid);
     if (pid !== undefined && startTicks !== undefined) records.push({ name, pid, startTicks });
   }
-  // The file is replaced atomically, so that the old list remains usable when the disk is full.
-  const path = join(folder, file);
-  await writeFile(`${path}.new`, JSON.stringify(records), { mode: 0o600 });
-  await rename(`${path}.new`, path);
+  await replaceFile(join(folder, file), JSON.stringify(records), { mode: 0o600 });
 }
 
 /** Kills recorded processes that still run. Processes that only reuse a recorded pid are spared. */

@@ -1,5 +1,6 @@
-import { spawn as spawnChild } from 'node:child_process';
+import { type ChildProcess, spawn as spawnChild } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
+import { hasCode } from '../files.ts';
 import { setFrozen } from './cgroups.ts';
 import type { ProcessSpec, RunningProcess } from './process-manager.ts';
 
@@ -49,8 +50,7 @@ function openLog(path: string): number | 'ignore' {
   try {
     return openSync(path, 'a', 0o600);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT'))
-      return 'ignore';
+    if (hasCode(error, 'ENOSPC', 'EDQUOT')) return 'ignore';
     throw error;
   }
 }
@@ -61,6 +61,17 @@ function sendSignal(target: number | undefined, signal: NodeJS.Signals): void {
     process.kill(target, signal);
   } catch (error) {
     // ESRCH means that the process has already ended, so no signal is needed.
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
+    if (!hasCode(error, 'ESRCH')) throw error;
   }
+}
+
+/** Starts a process that outlives this one and its terminal. */
+export function spawnDetached(
+  { command, args }: Pick<ProcessSpec, 'command' | 'args'>,
+  logFile: string,
+): ChildProcess {
+  const log = openSync(logFile, 'a', 0o600);
+  const child = spawnChild(command, args, { detached: true, stdio: ['ignore', log, log] });
+  child.unref();
+  return child;
 }

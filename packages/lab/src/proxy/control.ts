@@ -1,11 +1,10 @@
-import { spawn } from 'node:child_process';
-import { openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { balancerOf, fromHost } from '../core/plan.ts';
 import type { OpenLab } from '../open.ts';
 import { endLeftovers, recordPids } from '../processes/leftovers.ts';
+import { spawnDetached } from '../processes/spawn.ts';
 import { kubelabCommand } from '../self.ts';
 
 /** Starts the proxy as a process of the host with any driver, unless it already answers. */
@@ -20,10 +19,7 @@ export async function startProxy({ folder, plan }: OpenLab): Promise<void> {
     `--client-certificate=${join(folder.path, 'pki/admin.crt')}`,
     `--client-key=${join(folder.path, 'pki/admin.key')}`,
   ];
-  const log = openSync(folder.log('proxy'), 'a', 0o600);
-  const { command, args } = kubelabCommand(words);
-  const child = spawn(command, args, { detached: true, stdio: ['ignore', log, log] });
-  child.unref();
+  const child = spawnDetached(kubelabCommand(words), folder.log('proxy'));
   await recordPids(folder.path, [{ name: 'proxy', pid: child.pid }], 'proxy.json');
   for (let tries = 0; tries < 250; tries++) {
     if (await answers(port)) return;

@@ -2,6 +2,7 @@ import { mkdir, open, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { hasCode } from '../files.ts';
 
 const TOUCH_MS = 1000;
 /** A holder in a container has no pid here. It counts as dead when it has not touched the file for this long. */
@@ -49,7 +50,7 @@ async function create(path: string): Promise<boolean> {
     await file.writeFile(`${process.pid} ${hostname()}`).catch(() => undefined);
     return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    if (hasCode(error, 'EEXIST')) return false;
     throw error;
   }
 }
@@ -65,6 +66,6 @@ async function isHolderDead(path: string): Promise<boolean> {
     if (host === hostname()) process.kill(Number(pid), 0);
     return false;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'ESRCH';
+    return hasCode(error, 'ESRCH');
   }
 }

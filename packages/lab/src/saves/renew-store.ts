@@ -1,11 +1,12 @@
 /** Finds out whether a lab's store works, and rebuilds it from a save if it does not. */
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
 import { describeLab } from '../core/description.ts';
 import { inside, membersOf } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
+import { replaceFile } from '../files.ts';
 import { EVENTS, NODES, type Objects, PODS } from './core/objects.ts';
 import { SaveFolder } from './save-folder.ts';
 import { StoreCopy } from './store-copy.ts';
@@ -35,13 +36,11 @@ async function lastRenewal(lab: OpenLab): Promise<Renewal | undefined> {
   return written === undefined ? undefined : (JSON.parse(written) as Renewal);
 }
 
-async function noteRenewal(lab: OpenLab, renewal: Renewal): Promise<void> {
-  await writeFile(`${renewalFile(lab)}.new`, JSON.stringify(renewal), { flush: true });
-  await rename(`${renewalFile(lab)}.new`, renewalFile(lab));
-}
+const noteRenewal = (lab: OpenLab, renewal: Renewal) =>
+  replaceFile(renewalFile(lab), JSON.stringify(renewal), { flush: true });
 
 /** Waits until every member of the store answers. Returns what is wrong if they do not, or if the store takes no writes. */
-export async function faultOfStore(lab: OpenLab, store: StoreGateway): Promise<string | undefined> {
+export async function findEtcdProblem(lab: OpenLab, store: StoreGateway): Promise<string | undefined> {
   if ((await lastRenewal(lab))?.isDone === false)
     return 'an earlier reset was interrupted while rebuilding it';
   const members = membersOf(lab.plan, 'etcd');

@@ -9,7 +9,7 @@ import type { OpenLab } from '../drivers/driver.ts';
 import { VolumeRestore } from './claim-files.ts';
 import { NODES } from './core/objects.ts';
 import { labSite } from './lab-site.ts';
-import { faultOfStore, renewStore } from './renew-store.ts';
+import { findEtcdProblem, renewStore } from './renew-store.ts';
 import { Reset, type ResetOutcome } from './reset.ts';
 import type { Save } from './save-folder.ts';
 import { laterNodes, removedNodes, withoutLaterNodes, withRemovedNodes } from './saved-nodes.ts';
@@ -80,7 +80,7 @@ export async function resetLab(
     return outcome;
   };
 
-  const fault = await faultOfStore(lab, store);
+  const fault = await findEtcdProblem(lab, store);
   const changesMore = changed.length + later.length + removedNodes(lab, save).length > 0;
   return await withUndo(site, { name: save.name, objects: saved, changesMore }, undo, async () => {
     lab = await withoutLaterNodes(lab, save);
@@ -109,9 +109,9 @@ async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
 
 /** kubectl caches a server's API versions for six hours, and would keep requesting one that a reset has removed. */
 async function forgetDiscovery(kubeconfig: string): Promise<void> {
-  const host = /https:\/\/([^\s"'/]+:\d+)/.exec(await readFile(kubeconfig, 'utf8').catch(() => ''))?.[1];
-  if (host === undefined) return;
+  const server = /https:\/\/([^\s"'/]+:\d+)/.exec(await readFile(kubeconfig, 'utf8').catch(() => ''))?.[1];
+  if (server === undefined) return;
   const cache = process.env.KUBECACHEDIR || join(homedir(), '.kube/cache');
-  const folder = join(cache, 'discovery', host.replaceAll(/[^\w.]/g, '_'));
+  const folder = join(cache, 'discovery', server.replaceAll(/[^\w.]/g, '_'));
   await rm(folder, { recursive: true, force: true }).catch(() => undefined);
 }

@@ -1,13 +1,13 @@
-import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { createHash, randomUUID } from 'node:crypto';
+import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { attempt, errorMessage, nearest, UsageError } from '@kubelab/component-base';
 import { isNodeName } from '../core/node-names.ts';
 import type { NodeSettings } from '../core/settings.ts';
-import { checksumOf, readThrough } from './check-data.ts';
 import { archiveOf, type DigestsByPlace } from './claim-files.ts';
 import type { Objects } from './core/objects.ts';
 
@@ -267,4 +267,24 @@ function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is
     Object.keys(save.nodes).length > 0 &&
     Object.keys(save.nodes).every(isNodeName)
   );
+}
+
+async function checksumOf(file: string): Promise<string> {
+  const hash = createHash('sha256');
+  await pipeline(createReadStream(file, { highWaterMark: 1 << 20 }), hash);
+  return hash.digest('hex');
+}
+
+/** For saves without checksums. Throws unless the archive can be read to its end and has all of these volumes. */
+async function readThrough(file: string, handles: readonly string[]): Promise<void> {
+  const { checkTar } = await import('../images/check-tar.ts');
+  const missing = new Set(handles);
+  await checkTar(createReadStream(file), {
+    file: 'the archive',
+    entriesMax: Infinity,
+    bytesMax: Infinity,
+    isOfPods: (name) => name.includes('/'),
+    inner: (name) => void missing.delete(name),
+  });
+  if (missing.size > 0) throw new Error(`it does not contain ${[...missing].join(', ')}`);
 }

@@ -2,8 +2,7 @@
 import { describeLab } from '../core/description.ts';
 import { nodeNumber } from '../core/node-names.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
-import { planMember } from '../core/planning.ts';
-import { requestOf } from '../core/relocate-plan.ts';
+import { planMember, requestOf } from '../core/planning.ts';
 import { sharedProcessOf } from '../core/shared-processes.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { claimPlan } from '../folder/allocate.ts';

@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type FileHandle, open } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
-import { EXACT, HARMLESS } from '../folder/exact-tar.ts';
 
 /** A folder of volumes. */
 export interface Place {
@@ -48,3 +47,10 @@ export async function runAt(
   if (code === 0 || (code === 1 && lines.length > 0 && serious === undefined)) return (await said) ?? '';
   throw new Error(`volume data (${place.name}): ${serious ?? `exit ${code}`}`);
 }
+
+/** How GNU tar packs the files of claims, for backups and for saves. */
+const XATTRS = ['--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
+/** With these words it keeps holes and extended attributes. Labels of SELinux belong to the machine. */
+export const EXACT = { create: ['--format=posix', '--sparse', ...XATTRS], extract: XATTRS } as const;
+/** Pods keep writing while their data is read. */
+export const HARMLESS = /changed as we read it|removed before we read it|File shrank by|socket ignored/;

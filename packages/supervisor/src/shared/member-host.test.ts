@@ -62,11 +62,11 @@ suite('members that share a process', () => {
     const [toA, toB] = [a.open(), b.open()];
     assert.deepEqual([await toA.echo(), await toB.echo()], [true, true]);
     writeFileSync(a.cutFile, '');
-    host.lookAtCutFiles();
+    host.readCutFiles();
     assert.deepEqual([await toA.echo(), await a.open().echo(), await toB.echo()], [false, false, true]);
     await ticksPass(a.own);
     rmSync(a.cutFile);
-    host.lookAtCutFiles();
+    host.readCutFiles();
     assert.equal(await a.open().echo(), true);
   });
 

@@ -39,13 +39,13 @@ export class MemberHost {
       await atMost(this.#clock, TURN_MS, Promise.all(awaited.map(({ started }) => started)));
   }
 
-  lookAtCutFiles(): void {
-    for (const member of this.#members) member.lookAtCutFile();
+  readCutFiles(): void {
+    for (const member of this.#members) member.readCutFile();
   }
 
   /** Follows SIGUSR2, and lets an uncaught error end only the member whose code threw it. `fatal` gets the errors of other code. */
   takeOverProcess(fatal: MemberScope['fatal']): void {
-    process.on('SIGUSR2', () => this.lookAtCutFiles());
+    process.on('SIGUSR2', () => this.readCutFiles());
     const end = (msg: string) => (err: unknown) => (MemberScope.current()?.fatal ?? fatal)(msg, err);
     process.removeAllListeners('uncaughtException').on('uncaughtException', end('uncaught exception'));
     process.removeAllListeners('unhandledRejection').on('unhandledRejection', end('unhandled rejection'));
@@ -98,7 +98,7 @@ class HostedMember implements RunningProcess {
     this.#scope.resume();
   }
 
-  lookAtCutFile(): void {
+  readCutFile(): void {
     const isCut = existsSync(this.#spec.cutFile);
     if (this.#isEnding || isCut === this.#scope.isCut) return;
     tellCut(this.#log, isCut);
@@ -119,7 +119,7 @@ class HostedMember implements RunningProcess {
     if (this.#isEnding) return;
     this.#stop = () => void prepared.stop().then(() => this.#endAs('exit 0'));
     this.#stopParts = () => prepared.stopParts(new Error('the member has exited'));
-    this.lookAtCutFile();
+    this.readCutFile();
     await member.start({ ...prepared.context, stop: this.#stop }).catch((error: unknown) => {
       if (!prepared.context.signal.aborted) throw error;
     });

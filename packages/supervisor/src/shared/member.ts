@@ -2,7 +2,7 @@ import { type ComponentOptions, must, UsageError } from '@kubelab/component-base
 import { CONTROLLER_SIGNALS, type MemberCommands } from '@kubelab/lab/docker';
 import { ProcessManager, type RunningProcess } from '@kubelab/lab/processes';
 import { MemberHost } from './member-host.ts';
-import type { Ended, Order } from './messages.ts';
+import type { Ended, Order } from './shared-processes.ts';
 
 const flags = {
   name: { type: 'string', description: 'the name of the process, as shown by "ps"' },

@@ -1,6 +1,11 @@
 import type { Clock } from '@kubelab/component-base';
-import { type ProcessSpec, type RunningProcess, type SharedSpec, spawnProcess } from '@kubelab/lab/processes';
-import type { Ended, Order } from './messages.ts';
+import {
+  type EndSignal,
+  type ProcessSpec,
+  type RunningProcess,
+  type SharedSpec,
+  spawnProcess,
+} from '@kubelab/lab/processes';
 
 /** A process that has not carried out a kill after this time hangs, and is killed with all its members. */
 const KILL_MS = 30_000;
@@ -59,4 +64,15 @@ export class SharedProcesses {
     });
     return shared;
   }
+}
+
+/** What a supervisor tells a shared process about one of its members. */
+export type Order =
+  | { readonly name: string; readonly op: 'start'; readonly spec: SharedSpec }
+  | { readonly name: string; readonly op: EndSignal | 'pause' | 'resume' };
+
+/** What the process tells the supervisor: a member has ended, and how. */
+export interface Ended {
+  readonly name: string;
+  readonly how: string;
 }

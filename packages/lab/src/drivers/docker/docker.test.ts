@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { findMember } from '../../core/plan.ts';
-import { type Allocator, type LabRequest, planLab } from '../../core/planning.ts';
-import { relocatePlan } from '../../core/relocate-plan.ts';
+import { type Allocator, type LabRequest, planLab, relocatePlan } from '../../core/planning.ts';
 import { CommandError } from '../../run.ts';
 import { type ContainerContext, containerSpec } from './containers.ts';
 import { explain } from './engine.ts';

@@ -62,8 +62,6 @@ interface Container extends MemberStatus {
 
 /** Runs every member as a container of the host's engine. Nodes have an engine of their own inside. */
 export class DockerDriver implements Driver {
-  readonly name = 'docker';
-
   async prepare(lab: DriverLab, tell: (line: string) => void): Promise<void> {
     await refuseOtherLabs(lab);
     await prepareEngine(lab);

@@ -10,7 +10,7 @@ export const MTU_OPTION = 'com.docker.network.driver.mtu';
 /** The kernel takes IPv6 off an interface with a smaller MTU. */
 const IPV6_MTU_MIN = 1280;
 /** An address for documentation, which stands for the internet in a look-up of routes. No packet is sent to it. */
-const FAR_AWAY = '198.51.100.1';
+const EXAMPLE_ADDRESS = '198.51.100.1';
 
 /** Creates the lab's network. Its packets are no larger than the way out takes, because a tunnel drops larger ones without a word. */
 export async function ensureNetwork(lab: DriverLab): Promise<void> {
@@ -47,7 +47,7 @@ export async function networkMtu(name: string): Promise<number | undefined> {
 
 /** The interface by which this machine reaches the internet, and the largest packet on that route. Known on Linux only. */
 export async function wayOutMtu(): Promise<{ readonly device: string; readonly mtu: number } | undefined> {
-  const route = (await tryRun(['ip', 'route', 'get', FAR_AWAY])) ?? '';
+  const route = (await tryRun(['ip', 'route', 'get', EXAMPLE_ADDRESS])) ?? '';
   const device = /\bdev (\S+)/.exec(route)?.[1];
   if (device === undefined) return undefined;
   const link = (await tryRun(['ip', 'link', 'show', 'dev', device])) ?? '';

@@ -8,7 +8,7 @@ import { docker, tryDocker } from './engine.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
 /** The words before a command that give it the volumes of a container, which need not run. */
-export async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
+async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
   if (isRunning) return ['docker', 'exec', '--interactive', container];
   const image = (await docker('inspect', '--type', 'container', '--format', '{{.Image}}', container)).trim();
   const options = ['--rm', '--interactive', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];

@@ -3,8 +3,6 @@ import { ProcessDriver } from '../process-driver.ts';
 
 /** Nodes whose kubelets simulate pods in memory, without an engine, privileges or containers. */
 export class HollowDriver extends ProcessDriver {
-  readonly name = 'hollow';
-
   prepare(): Promise<void> {
     return Promise.resolve();
   }

@@ -1,5 +1,4 @@
 import { Resolver } from 'node:dns/promises';
-import { existsSync } from 'node:fs';
 import { readdir, readFile, readlink, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -8,8 +7,7 @@ import { findMember, type LabPlan, machineName, type MemberPlan, membersOf } fro
 import { nameOf, otherClaims } from '../../folder/claims.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
-import { missingTools } from '../../tools.ts';
-import { DOCKER_SOCKET, type DriverLab, type MemberStatus, type Probe } from '../driver.ts';
+import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
 import { ProcessDriver } from '../process-driver.ts';
 import { prepareHosts, refuseToCutPod, staticPodLog } from '../static-pods.ts';
 import { ensureLink, type LinkEnd } from './links.ts';
@@ -30,14 +28,14 @@ import { hostedStatus, type OnNode, placeManifest, removeManifest } from './stat
 
 /** Runs nodes in Linux namespaces, each with an engine of its own. The other members are processes of this machine. */
 export class NetnsDriver extends ProcessDriver {
-  readonly name = 'netns';
-
   async prepare(lab: DriverLab): Promise<void> {
     const { plan } = lab;
     if (plan.joined !== undefined) {
       const { link } = plan.joined;
       for (const node of plan.members)
-        await (link === undefined ? ensureAll(nodeCommands(plan, node)) : prepareElsewhere(plan, node, link));
+        await (link === undefined
+          ? ensureAll(nodeCommands(plan, node))
+          : prepareRemoteNode(plan, node, link));
       return;
     }
     await requireOwnUplink(plan);
@@ -128,11 +126,11 @@ export class NetnsDriver extends ProcessDriver {
   override async discard(lab: DriverLab, member: MemberPlan): Promise<void> {
     const namespace = nodeNamespace(lab.plan, member);
     await this.kill(lab, member);
-    await endLeftProcesses(namespace);
+    await killRemainingProcesses(namespace);
     removeCgroup(nodeCgroup(lab, member));
     await tryRun(['ip', 'netns', 'delete', namespace]);
     await removeMadeFolders(lab, member);
-    await letDevicesGo(lab, member);
+    await detachLoopDevices(lab, member);
     await super.discard(lab, member);
   }
 
@@ -150,7 +148,7 @@ export class NetnsDriver extends ProcessDriver {
     const link = lab.plan.joined?.link;
     // An interface that was down has lost its routes.
     if (link === undefined) await run(portCommand(lab.plan, member, true));
-    else await prepareElsewhere(lab.plan, member, link);
+    else await prepareRemoteNode(lab.plan, member, link);
     await rm(lab.folder.cutFile(member.name), { force: true });
   }
 
@@ -196,9 +194,9 @@ export class NetnsDriver extends ProcessDriver {
     // Earlier versions let labs of two homes have one name. What is on the machine then belongs to the other one.
     if (await isOfOtherLab(plan)) return;
     for (const node of membersOf(plan, 'node')) {
-      await endLeftProcesses(nodeNamespace(plan, node));
+      await killRemainingProcesses(nodeNamespace(plan, node));
       await removeMadeFolders(lab, node);
-      await letDevicesGo(lab, node);
+      await detachLoopDevices(lab, node);
       removeCgroup(nodeCgroup(lab, node));
     }
     removeCgroup(`kubelab-${machineName(plan)}`);
@@ -271,7 +269,7 @@ async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> 
 }
 
 /** Prepares the only node of a lab on another machine. */
-async function prepareElsewhere(plan: LabPlan, node: MemberPlan, link: LinkEnd): Promise<void> {
+async function prepareRemoteNode(plan: LabPlan, node: MemberPlan, link: LinkEnd): Promise<void> {
   const namespace = nodeNamespace(plan, node);
   await ensureAll([['ip', 'netns', 'add', namespace]]);
   await ensureLink(link, namespace, 'eth0');
@@ -290,7 +288,7 @@ async function ensureAll(commands: readonly (readonly string[])[]): Promise<void
 }
 
 /** The machine keeps the devices of a node's block volumes until they are taken from their files. */
-async function letDevicesGo(lab: DriverLab, node: MemberPlan): Promise<void> {
+async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void> {
   const data = lab.folder.data(node.name);
   const own = (await readdir(join(data, 'files')).catch(() => [])).map((name) => join(data, 'files', name));
   const listed = await tryRun(['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE']);
@@ -333,7 +331,7 @@ async function isMounted(path: string): Promise<boolean> {
 }
 
 /** Ends processes that still use the namespace although their node is gone. Normally there are none. */
-async function endLeftProcesses(namespace: string): Promise<void> {
+async function killRemainingProcesses(namespace: string): Promise<void> {
   const pids = await tryRun(['ip', 'netns', 'pids', namespace]);
   for (const pid of pids?.split('\n').filter(Boolean) ?? []) await tryRun(['kill', '-KILL', pid]);
 }
@@ -344,25 +342,4 @@ async function firstProcess(unsharePid: number): Promise<string> {
   const [pid = ''] = children.trim().split(' ');
   if (pid === '') throw new Error('the node has just exited');
   return pid;
-}
-
-const TOOLS = ['ip', 'nft', 'unshare', 'nsenter', 'dockerd', 'containerd', 'runc', 'docker'];
-
-/** Whether this machine can run nodes in namespaces. `missing` lists the tools that can be installed. */
-export async function probeNetns(): Promise<Probe & { readonly missing?: readonly string[] }> {
-  if (process.platform !== 'linux') return { ok: false, why: 'network namespaces need Linux' };
-  if (process.getuid?.() !== 0) return { ok: false, why: 'network namespaces need root' };
-  if (!(await hasAdminCapability())) return { ok: false, why: 'the CAP_SYS_ADMIN capability is missing' };
-  const missing = await missingTools(TOOLS);
-  if (missing.length > 0) return { ok: false, why: `not installed: ${missing.join(', ')}`, missing };
-  if (!existsSync('/sys/fs/cgroup')) return { ok: false, why: 'no cgroups are mounted at /sys/fs/cgroup' };
-  return { ok: true };
-}
-
-const CAP_SYS_ADMIN = 21n;
-
-async function hasAdminCapability(): Promise<boolean> {
-  const status = await readFile('/proc/self/status', 'utf8');
-  const mask = /^CapEff:\s*([0-9a-f]+)$/m.exec(status)?.[1] ?? '0';
-  return ((BigInt(`0x${mask}`) >> CAP_SYS_ADMIN) & 1n) === 1n;
 }

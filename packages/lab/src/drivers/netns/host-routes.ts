@@ -3,50 +3,36 @@ import { type LabPlan, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { run } from '../../run.ts';
 import { routeCommands } from './network.ts';
 
-const LOOK_MS = 1000;
+const CHECK_MS = 1000;
 
-export interface HostRoutesOptions {
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly readPlan: () => Promise<LabPlan | undefined>;
-  readonly isUp: (node: MemberPlan) => boolean;
-}
-
-/** Leads the machine's routes to pods and Services through another node when the one that they use is down. */
-export class HostRoutes {
-  readonly #options: HostRoutesOptions;
-  #via = '';
-  #timer: Timer | undefined;
-  #isStopped = false;
-
-  constructor(options: HostRoutesOptions) {
-    this.#options = options;
-  }
-
-  start(): void {
-    void this.#look();
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-  }
-
-  async #look(): Promise<void> {
-    const { clock, log, readPlan, isUp } = this.#options;
+/** Keeps the host routes to pods and Services on a node that is up. Returns a function that stops it. */
+export function keepHostRoutes(
+  { clock, log }: { readonly clock: Clock; readonly log: Logger },
+  readPlan: () => Promise<LabPlan | undefined>,
+  isUp: (node: MemberPlan) => boolean,
+): () => void {
+  let via = '';
+  let timer: Timer | undefined;
+  let isStopped = false;
+  const check = async () => {
     try {
       const plan = await readPlan();
-      const node = plan && routeNode(membersOf(plan, 'node'), this.#via, isUp);
-      if (plan !== undefined && node !== undefined && node.name !== this.#via) {
+      const node = plan && routeNode(membersOf(plan, 'node'), via, isUp);
+      if (plan !== undefined && node !== undefined && node.name !== via) {
         for (const words of routeCommands(plan, node, 'replace')) await run(words);
-        this.#via = node.name;
+        via = node.name;
         log.info('added host routes to pods and Services', { through: node.name });
       }
     } catch (error) {
       log.warn('could not add host routes to pods and Services', { err: errorMessage(error) });
     }
-    if (!this.#isStopped) this.#timer = clock.setTimer(LOOK_MS, () => void this.#look());
-  }
+    if (!isStopped) timer = clock.setTimer(CHECK_MS, () => void check());
+  };
+  void check();
+  return () => {
+    isStopped = true;
+    timer?.cancel();
+  };
 }
 
 /** The node that the routes lead through now, as long as it is up, otherwise the first one that is. */

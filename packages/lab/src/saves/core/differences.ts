@@ -54,7 +54,7 @@ export interface Differences {
 }
 
 /** Other objects are in these, so they come first and go last. */
-const HOLDS_OTHERS = /^\/registry\/(namespaces|apiextensions\.k8s\.io\/customresourcedefinitions)\//;
+const CONTAINS_OBJECTS = /^\/registry\/(namespaces|apiextensions\.k8s\.io\/customresourcedefinitions)\//;
 
 export function differences(comparison: Comparison): Differences {
   const { saved, live } = comparison;
@@ -67,11 +67,11 @@ export function differences(comparison: Comparison): Differences {
     const [then, now] = [saved.get(key), live.get(key)];
     if (key.startsWith(EVENTS) || (now !== undefined && isLeftAlone(key, now))) continue;
     const isPod = key.startsWith(PODS);
-    if (isPod && isOnItsWay(key, comparison)) continue;
+    if (isPod && isAlreadyRecreated(key, comparison)) continue;
     if (
       then !== undefined &&
       now !== undefined &&
-      (isPod ? keepsRunning(key, comparison) : isSameOne(then, now))
+      (isPod ? keepsRunning(key, comparison) : hasSameUid(then, now))
     ) {
       puts.push(...amendment(key, then, now, comparison.nodes));
       continue;
@@ -79,11 +79,12 @@ export function differences(comparison: Comparison): Differences {
     // RESET-1
     if (now !== undefined && isPod) ending.push(key);
     else if (now !== undefined) deletions.push({ key });
-    if (then !== undefined) (isPod ? starting : puts).push({ key, value: anew(key, then, comparison.nodes) });
+    if (then !== undefined)
+      (isPod ? starting : puts).push({ key, value: recreated(key, then, comparison.nodes) });
   }
   // #endregion
   const part = (changes: readonly Change[], isHolder: boolean) =>
-    changes.filter(({ key }) => HOLDS_OTHERS.test(key) === isHolder);
+    changes.filter(({ key }) => CONTAINS_OBJECTS.test(key) === isHolder);
   const writes = [part(deletions, false), part(deletions, true), part(puts, true), part(puts, false)];
   return { writes, ending, starting };
 }
@@ -139,12 +140,12 @@ export function eventChanges(saved: Objects, live: Objects): Change[] {
 }
 
 /** A value that cannot be read, such as an encrypted one, has no uid to tell. */
-function isSameOne(then: Stored, now: Stored): boolean {
+function hasSameUid(then: Stored, now: Stored): boolean {
   return then.value === now.value || objectOf(then)?.metadata.uid === objectOf(now)?.metadata.uid;
 }
 
 /** A pod that was being deleted when it was saved is put back once, and then goes its way. */
-function isOnItsWay(key: string, { saved, live, created }: Comparison): boolean {
+function isAlreadyRecreated(key: string, { saved, live, created }: Comparison): boolean {
   const [then, now] = [podOf(saved.get(key))?.metadata, podOf(live.get(key))?.metadata];
   if (!created.has(key)) return false;
   if (now === undefined) return then?.deletionTimestamp !== undefined;
@@ -201,7 +202,10 @@ function withReports(
   const { conditions, addresses, daemonEndpoints, nodeInfo, images, volumesInUse } =
     (live as Node).status ?? {};
   const reports = { conditions, addresses, daemonEndpoints, nodeInfo, images, volumesInUse };
-  return { ...alive(saved as Node, nodes), status: { ...(saved as Node).status, ...reports } };
+  return {
+    ...withoutDeadNodeTaints(saved as Node, nodes),
+    status: { ...(saved as Node).status, ...reports },
+  };
 }
 
 function followsPods({ kind, metadata: { labels = {} } }: KubeObject): boolean {
@@ -212,23 +216,23 @@ function followsPods({ kind, metadata: { labels = {} } }: KubeObject): boolean {
   );
 }
 
-const OF_DEAD_NODES = new Set([
+const DEAD_NODE_TAINTS = new Set([
   'node.kubernetes.io/not-ready',
   'node.kubernetes.io/unreachable',
   'kubelab.dev/stopping',
 ]);
 
 /** All nodes of the lab run after a reset, so none gets a taint back that says otherwise. */
-function alive(node: Node, nodes: ReadonlySet<string>): Node {
-  const taints = node.spec?.taints?.filter(({ key }) => !OF_DEAD_NODES.has(key));
+function withoutDeadNodeTaints(node: Node, nodes: ReadonlySet<string>): Node {
+  const taints = node.spec?.taints?.filter(({ key }) => !DEAD_NODE_TAINTS.has(key));
   if (!nodes.has(node.metadata.name) || taints?.length === node.spec?.taints?.length) return node;
   return { ...node, spec: { ...node.spec, taints: taints?.length === 0 ? undefined : taints } };
 }
 
 /** The value of an object that is created again. A pod that is to run looks as if it had just been bound, since its containers are gone. */
-function anew(key: string, stored: Stored, nodes: ReadonlySet<string>): string {
+function recreated(key: string, stored: Stored, nodes: ReadonlySet<string>): string {
   const node = key.startsWith(NODES) ? nodeOf(stored) : undefined;
-  if (node !== undefined) return valueOf(alive(node, nodes));
+  if (node !== undefined) return valueOf(withoutDeadNodeTaints(node, nodes));
   const pod = key.startsWith(PODS) ? podOf(stored) : undefined;
   if (pod === undefined || hasEnded(pod) || pod.status?.containerStatuses === undefined) return stored.value;
   const { qosClass, resourceClaimStatuses, extendedResourceClaimStatus } = pod.status;

@@ -21,7 +21,7 @@ export const LEASES = '/registry/leases/';
 export const NODE_LEASES = `${LEASES}kube-node-lease/`;
 
 /** What running members say about themselves. An older version of it would make them look dead. */
-const OF_MEMBERS = new RegExp(
+const MEMBER_HEARTBEATS = new RegExp(
   [
     '^/registry/masterleases/',
     `^${NODE_LEASES}`,
@@ -32,7 +32,7 @@ const OF_MEMBERS = new RegExp(
 
 /** Whether the object is neither saved nor reset. Mirror pods stand for members and for files on nodes. */
 export function isLeftAlone(key: string, stored: Stored): boolean {
-  if (!key.startsWith(PODS)) return OF_MEMBERS.test(key);
+  if (!key.startsWith(PODS)) return MEMBER_HEARTBEATS.test(key);
   return objectOf(stored)?.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
 }
 

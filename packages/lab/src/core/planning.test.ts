@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { registryForward } from './member-command.ts';
 import { type LabPlan, membersOf } from './plan.ts';
-import { type Allocator, type LabRequest, planLab } from './planning.ts';
-import { relocatePlan } from './relocate-plan.ts';
+import { type Allocator, type LabRequest, planLab, relocatePlan } from './planning.ts';
 
 const request: LabRequest = {
   name: 'lab',
