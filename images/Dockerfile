@@ -1,9 +1,9 @@
-# Every member of a lab runs from this image: control plane, and nodes with an engine inside.
-# Classic-builder subset only, so that docker build, BuildKit and both generations of Compose take it.
+# The image of every lab member: the control plane, and the nodes with their own container engine.
+# It uses only features of the classic builder, so that it works with docker build, BuildKit, and Compose v1 and v2.
 ARG NODE_BASE=node:24-trixie-slim
 
-# Sorts the context into small folders, so that an edited source does not install everything anew. Only this stage reads the context,
-# because a fresh clone lacks files that "npm run images" adds.
+# Splits the build context into small folders, so that editing a source file does not reinstall everything. Only this stage reads the
+# context, because a fresh clone lacks the files that "npm run images" adds.
 FROM ${NODE_BASE} AS context
 LABEL kubelab.image=context
 WORKDIR /kubelab
@@ -18,13 +18,13 @@ COPY --from=context /sorted/manifests ./
 COPY --from=context /sorted/machine /machine
 ENV NODE_EXTRA_CA_CERTS=/machine/authorities.pem npm_config_userconfig=/machine/npmrc
 
-# Without what is optional: that is Node, which is here already.
+# The only optional dependency is Node.js, which the base image already has.
 FROM npm AS dependencies
 ARG NPM_CONFIG_REGISTRY
 ARG npm_config_registry
 RUN test -d node_modules || npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
 
-# The dashboard's page and the members' bundles, unless the context brings them.
+# Builds the dashboard and the members' bundles, unless the context already contains them.
 FROM npm AS compiled
 ARG NPM_CONFIG_REGISTRY
 ARG npm_config_registry
@@ -47,9 +47,9 @@ COPY --from=context /kubelab/packages ./packages
 COPY --from=context /kubelab/images/warm.ts /kubelab/images/member.sh ./images/
 COPY --from=compiled /kubelab/packages/dashboard/dist ./packages/dashboard/dist
 COPY --from=compiled /kubelab/.cache/members/image ./.cache/members/current
-# Sources are TypeScript: stripped and compiled once here, not at every start.
+# Caches the compiled TypeScript sources in the image, so that members do not compile them at every start.
 ENV NODE_COMPILE_CACHE=/kubelab/.cache
-# One arena for all threads: glibc keeps what each of several freed.
+# One malloc arena for all threads saves memory, because glibc holds on to freed memory in each arena.
 ENV MALLOC_ARENA_MAX=1
 RUN node images/warm.ts
 ENTRYPOINT ["sh", "/kubelab/images/member.sh"]

@@ -9,21 +9,21 @@ import { run, tryRun } from '../packages/lab/src/run.ts';
 import { copyMachineFiles, LOCK_FILE } from './copied-base.ts';
 import { writeDebianBase } from './debian-base.ts';
 
-/** A pull that has not begun to answer by then will not. One that has begun may take as long as the line needs. */
+/** The timeout for the first output of a pull. Once the download has started, it may take any time. */
 const PULL_ANSWER_MS = 120_000;
 const PATH = 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** The ways to a base image. Each throws an error with its reason. */
+/** The ways to get a base image. Each throws an error if it fails. */
 export interface BaseSources {
   readonly platform: string;
   has(image: string): Promise<boolean>;
   pull(image: string): Promise<void>;
-  /** Makes the same from Debian's archive as the public image has. */
+  /** Builds the equivalent of the public image from Debian's archive. */
   bootstrap(image: string): Promise<void>;
   copy(image: string): Promise<void>;
 }
 
-/** The name of the best base image that this machine can get. The engine has it afterwards. */
+/** Pulls or builds the best base image available on this machine, and returns its name. */
 export async function baseImage(tell: (line: string) => void, sources = MACHINE): Promise<string> {
   const debian = `kubelab-base:debian13-${process.versions.node}`;
   for (const image of [PUBLIC_BASE, debian]) if (await sources.has(image)) return image;
@@ -31,9 +31,9 @@ export async function baseImage(tell: (line: string) => void, sources = MACHINE)
   const notPulled = await failureOf(sources.pull(PUBLIC_BASE));
   if (notPulled === undefined) return PUBLIC_BASE;
   const reasons = [`${PUBLIC_BASE} was not pulled: ${notPulled}`];
-  // The other ways put this machine's Node into the image.
+  // The fallbacks copy this machine's Node.js binary into the image, so they need Linux.
   if (sources.platform === 'linux') {
-    tell(`${reasons[0]}; making the same from Debian's archive`);
+    tell(`${reasons[0]}; building an equivalent from Debian's archive`);
     const notMade = await failureOf(sources.bootstrap(debian));
     if (notMade === undefined) return debian;
     reasons.push(`No base was made from Debian's archive: ${notMade}`);
@@ -85,7 +85,7 @@ function pull(image: string): Promise<void> {
   });
 }
 
-/** `write` makes the archive of a root file system, and may use the folder for that. */
+/** `write` creates a tar archive of the root file system. It may use `folder` for temporary files. */
 async function importBase(
   image: string,
   write: (archive: string, folder: string) => Promise<void>,
@@ -100,7 +100,7 @@ async function importBase(
   }
 }
 
-/** A new lock file, or another Node, makes another base. */
+/** The hash changes with the lock file and the Node.js version. */
 function copiedFilesHash(): string {
   const hash = createHash('sha256');
   const files = [LOCK_FILE, join(LOCK_FILE, '../package.json'), join(LOCK_FILE, '../images/copied-base.ts')];

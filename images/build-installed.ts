@@ -8,8 +8,8 @@ import { baseImage } from './base.ts';
 import { buildImage } from './docker-build.ts';
 
 /**
- * Builds the members' image from an installed package, which has neither sources nor a lock file: what the image holds is what npm
- * has installed here. `dist/build-image.js NAME` in the package.
+ * Builds the members' image from an installed package, which has neither sources nor a lock file. The image gets the files that npm has
+ * installed. In the package, this runs as `dist/build-image.js NAME`.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const [image = 'kubelab:latest'] = process.argv.slice(2);
@@ -31,7 +31,7 @@ try {
   await rm(context, { recursive: true, force: true });
 }
 
-/** The package and all that it needs, each at its place below `node_modules`. */
+/** Copies the package and its dependencies to their paths below `node_modules`. */
 async function stage(target: string): Promise<void> {
   const own = await realpath(ROOT);
   const top = `${sep}node_modules${sep}`;
@@ -45,7 +45,7 @@ async function stage(target: string): Promise<void> {
     ) as Manifest;
     const place = folder === own ? join('node_modules', 'kubelab') : placeOf(folder);
     await mkdir(dirname(join(target, place)), { recursive: true });
-    // Packages within packages come by themselves, when they are needed.
+    // Nested packages are skipped here, and copied separately if they are needed.
     await cp(folder, join(target, place), {
       recursive: true,
       filter: (from) =>
@@ -64,7 +64,7 @@ async function stage(target: string): Promise<void> {
   await cp(join(ROOT, 'images/Dockerfile.package'), join(target, 'Dockerfile'));
 }
 
-/** As Node looks for it: in every `node_modules` from here upwards. */
+/** Resolves a package as Node.js does, by searching each `node_modules` from here upwards. */
 function find(from: string, name: string): string | undefined {
   for (let folder = from; ; folder = dirname(folder)) {
     const path = join(folder, 'node_modules', name);

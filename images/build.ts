@@ -9,8 +9,8 @@ import { buildImage } from './docker-build.ts';
 import { writeMachineSettings } from './npm-settings.ts';
 
 /**
- * `npm run images`: builds the members' image with this machine's proxies, certificate authorities and npm registry. Where the engine
- * cannot pull Node's image, a base is made here and noted in `.env`, where Compose finds it.
+ * `npm run images`: builds the members' image with this machine's proxies, certificate authorities and npm registry. If the engine cannot
+ * pull the Node.js image, a base image is built locally and recorded in `.env` for Compose.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const ENV_FILE = join(ROOT, '.env');
@@ -19,7 +19,7 @@ const [image = 'kubelab:latest'] = process.argv.slice(2);
 const tell = (line: string) => process.stdout.write(`${line}\n`);
 
 try {
-  // The build makes up for what fails here.
+  // These failures are not fatal, because the Docker build compiles whatever is missing.
   for (const failure of await compile()) process.stderr.write(`${failure}\n`);
   const registry = await writeMachineSettings();
   const base = await chooseBase();
@@ -34,7 +34,7 @@ try {
   process.exitCode = 1;
 }
 
-/** The user's `NODE_BASE` of the shell or of `.env` comes first. Only our own line of `.env` is changed. */
+/** A `NODE_BASE` that the user has set in the shell or in `.env` takes precedence. Only kubelab's own line in `.env` is changed. */
 async function chooseBase(): Promise<string> {
   const text = await readFile(ENV_FILE, 'utf8').catch(() => '');
   const lines = text.split('\n').filter((line) => !OWN_BASE_LINE.test(line));
@@ -48,9 +48,9 @@ async function chooseBase(): Promise<string> {
   return base;
 }
 
-/** Removes the bases of other sources, and unnamed images of earlier days. The engine keeps what containers or images still need. */
+/** Removes outdated base images, and untagged images older than a day. The engine keeps those that are still in use. */
 async function removeSuperseded(base: string): Promise<void> {
-  // The classic builder's cache of today's stages consists of such images.
+  // Newer untagged images are the classic builder's cache.
   const filters = ['--filter', 'label=kubelab.image', '--filter', 'until=24h'];
   await tryRun(['docker', 'image', 'prune', '--force', ...filters]);
   const bases = await tryRun(['docker', 'images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab-base']);

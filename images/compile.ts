@@ -4,12 +4,12 @@ import { bundleMembers } from '../packages/lab/src/drivers/bundle-members.ts';
 import { BUNDLES } from '../packages/lab/src/main-file.ts';
 import { PageBuild } from '../packages/dashboard/src/server/page-build.ts';
 
-/** The bundles that go into the image, with a file `name` that tells of which sources they were made. */
+/** The bundles that go into the image. The file `name` in this folder holds the hash of their sources. */
 export const IMAGE_BUNDLES = join(BUNDLES, 'image');
 
 /**
- * Makes the parts of the image that need a bundler: the dashboard's page, and the members' bundles, which start with half the CPU. It
- * runs on the machine for `npm run images`, and otherwise in a stage of the build. Returns what was not built, and why.
+ * Builds the parts of the image that need a bundler: the dashboard and the members' bundles. It runs on the host for `npm run images`, and
+ * otherwise in a stage of the Docker build. Returns a message for each part that failed.
  */
 export async function compile(): Promise<string[]> {
   const page = await new PageBuild().finished();

@@ -4,12 +4,12 @@ import { cp, mkdir, readFile, realpath, symlink, writeFile } from 'node:fs/promi
 import { basename, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
-/** The base image of a machine without any network: copies of its own programs. */
+/** Builds a base image from the host's own programs, for a machine without network access. */
 const run = promisify(execFile);
 const ROOT = resolve(import.meta.dirname, '..');
 export const LOCK_FILE = join(ROOT, 'package-lock.json');
 
-/** Programs of a node; what is missing on this machine is missing in the image, but for these the engine needs. */
+/** A node cannot run without these programs. The others below are copied only if they are installed. */
 const REQUIRED = [
   'busybox',
   'dockerd',
@@ -25,7 +25,7 @@ const REQUIRED = [
   'unshare',
 ];
 const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr'];
-/** The terminal and the scripts of lessons use these. Busybox brings an editor. */
+/** The terminal and the lesson scripts use these. BusyBox provides an editor. */
 const FOR_LESSONS = ['bash', 'curl', 'jq', 'kubectl', 'script', 'setpriv', 'timeout'];
 const LINKS: Readonly<Record<string, string>> = {
   iptables: 'xtables-nft-multi',
@@ -33,7 +33,7 @@ const LINKS: Readonly<Record<string, string>> = {
   'iptables-save': 'xtables-nft-multi',
 };
 
-/** A root file system: busybox, Node, the engine, the network tools, and the packages of production. */
+/** Creates a root file system with BusyBox, Node.js, the engine, network tools and the production dependencies. */
 export async function copyMachineFiles(folder: string): Promise<void> {
   for (const path of [
     'bin',
@@ -69,7 +69,7 @@ export async function copyMachineFiles(folder: string): Promise<void> {
   }
   const { stdout: applets } = await run('busybox', ['--list']);
   for (const applet of applets.trim().split('\n')) {
-    // Busybox lists itself; and where the real program is there, it is wanted.
+    // BusyBox lists itself as an applet. Real programs take precedence over applets.
     if (applet !== 'busybox' && !programs.has(applet) && !(applet in LINKS))
       await symlink('busybox', join(folder, 'bin', applet));
   }
@@ -83,7 +83,7 @@ export async function copyMachineFiles(folder: string): Promise<void> {
   await cp('/etc/ssl/certs/ca-certificates.crt', join(folder, 'etc/ssl/certs/ca-certificates.crt')).catch(
     () => undefined,
   );
-  // An installed package brings its own into the image.
+  // An installed package copies its dependencies into the image itself.
   if (existsSync(LOCK_FILE)) await copyPackages(join(folder, 'kubelab'));
 }
 
@@ -101,7 +101,7 @@ async function librariesOf(program: string): Promise<string[]> {
 }
 
 async function copyLibrary(path: string, folder: string): Promise<void> {
-  // The loader looks where the program says: /lib64 and the folders of /lib.
+  // The library keeps its path, because that is where the dynamic loader looks for it.
   const target = join(folder, path);
   await mkdir(dirname(target), { recursive: true });
   await cp(path, target, { dereference: true });
@@ -113,7 +113,7 @@ interface LockFile {
   >;
 }
 
-/** Whatever the lock file does not call a tool of development, but Node itself, which is there already. */
+/** Copies the production dependencies of the lock file, except Node.js itself. */
 async function copyPackages(target: string): Promise<void> {
   const lock = JSON.parse(await readFile(LOCK_FILE, 'utf8')) as LockFile;
   for (const [path, { dev, link, resolved }] of Object.entries(lock.packages)) {
@@ -134,7 +134,7 @@ async function copyPackages(target: string): Promise<void> {
   }
 }
 
-/** Packages for other platforms are in the lock file, but not here. */
+/** The lock file lists packages for other platforms, which are not installed. */
 function ignoreMissing(error: unknown): void {
   if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
 }

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { run, tryRun } from '../packages/lab/src/run.ts';
 
 /**
- * The base image of a machine that reaches Debian's archive and npm's registry, but no registry of images. Like Node's public image it
- * is a minimal Debian 13 with Node and npm, so the rest of the build is the same as on any other machine.
+ * Builds a base image on a machine that can reach Debian's archive and the npm registry, but no image registry. Like the public Node.js
+ * image, it is a minimal Debian 13 with Node.js and npm, so the rest of the build is the same.
  */
 const SUITE = 'trixie';
 const NPM = 'npm@11';
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const NPM_MS = 120_000;
 
-/** What a base for another architecture needs. The machine must be able to run its programs. */
+/** The settings of a base image for another architecture. The machine must be able to run that architecture's programs. */
 export interface ForeignBase {
   /** Debian's name, such as `arm64`. */
   readonly architecture: string;
@@ -41,7 +41,7 @@ export async function writeDebianBase(archive: string, folder: string, foreign?:
     ...(await sources()),
   ]);
   const modes = ['--owner=0', '--group=0', '--mode=a+rX'];
-  // The engine refuses an archive that has a folder twice.
+  // The engine rejects an archive that contains a folder twice.
   const added = ['local/bin/node', 'local/bin/npm', 'local/lib/node_modules', 'sbin/policy-rc.d'];
   await run(['tar', '-rf', archive, ...modes, '-C', own, ...added.map((path) => `./usr/${path}`)]);
 }
@@ -51,17 +51,17 @@ export async function addNode(prefix: string, folder: string, node: string): Pro
   const npm = join(prefix, 'lib/node_modules/npm');
   await mkdir(npm, { recursive: true });
   await mkdir(join(prefix, 'bin'));
-  // The machine's own npm may need the rest of its distribution.
+  // npm is downloaded, because the machine's own copy may depend on other packages of its distribution.
   const words = ['npm', 'pack', NPM, '--pack-destination', folder, '--fetch-retries=0', '--silent'];
   const packed = await tryRun(['timeout', String(NPM_MS / 1000), ...words]);
-  if (packed === undefined) throw new Error("npm's registry does not answer");
+  if (packed === undefined) throw new Error('the npm registry is not responding');
   await run(['tar', '-xzf', join(folder, packed.trim()), '--strip-components=1', '-C', npm]);
   await chmod(join(npm, 'bin/npm-cli.js'), 0o755);
   await symlink('../lib/node_modules/npm/bin/npm-cli.js', join(prefix, 'bin/npm'));
   await copyFile(node, join(prefix, 'bin/node'));
 }
 
-/** Where it is not installed, its package is unpacked into the folder, which changes nothing on the machine. */
+/** If mmdebstrap is not installed, its package is unpacked into the folder, so that the machine is not changed. */
 async function findMmdebstrap(folder: string): Promise<string> {
   if (!existsSync(KEYRING)) throw new Error('mmdebstrap and debian-archive-keyring are not installed');
   if ((await tryRun(['mmdebstrap', '--version'])) !== undefined) return 'mmdebstrap';
@@ -72,7 +72,7 @@ async function findMmdebstrap(folder: string): Promise<string> {
   return join(folder, 'tool/usr/bin/mmdebstrap');
 }
 
-/** The mirrors that this machine's apt uses. Without any, mmdebstrap takes Debian's own. */
+/** The mirrors that this machine's apt uses. If there are none, mmdebstrap uses Debian's default. */
 async function sources(): Promise<string[]> {
   const [main, security] = await Promise.all(
     ['Debian', 'Debian-Security'].map(async (label) => {

@@ -13,9 +13,9 @@ export interface ImageBuild {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Runs `docker build` in a folder. What it says goes to stderr only if it fails. Returns whether it has succeeded. */
+/** Runs `docker build` in a folder, and returns whether it succeeded. Its output is printed only if it fails. */
 export async function buildImage(context: string, build: ImageBuild): Promise<boolean> {
-  // BuildKit needs a plugin that may be missing, and is not part of podman; the classic builder is everywhere still.
+  // BuildKit needs a plugin that may be missing, and podman does not have it. The classic builder is always available.
   const hasBuildKit =
     process.env['DOCKER_BUILDKIT'] !== '0' &&
     (await tryRun(['docker', 'buildx', 'version'])) !== undefined &&
@@ -34,14 +34,14 @@ export async function buildImage(context: string, build: ImageBuild): Promise<bo
   });
 }
 
-/** Proxies go by variables, because their passwords would be visible among the words of a process. Pure. */
+/** Proxies are passed in environment variables, because their passwords would be visible on the command line. Pure. */
 export function buildCommand(
   { dockerfile, image, base, registry }: ImageBuild,
   hasBuildKit: boolean,
   shell: Environment,
 ): { readonly words: string[]; readonly env: Record<string, string> } {
   const proxies = proxiesOf(shell);
-  // apt reads the names in small letters only.
+  // apt only reads the lowercase variables.
   const variables = Object.entries(proxyVariables(proxies)).flatMap(([name, value]) => [
     [name, value] as const,
     [name.toLowerCase(), value] as const,
@@ -55,7 +55,7 @@ export function buildCommand(
     image,
     '--build-arg',
     `NODE_BASE=${base}`,
-    // A builder that runs in a container keeps the image to itself unless it is told to load it.
+    // A builder that runs in a container only exports the image to the engine with `--load`.
     hasBuildKit ? '--load' : '--force-rm',
     ...variables.flatMap(([name]) => ['--build-arg', name]),
     ...(needsMachine ? ['--network', 'host'] : []),

@@ -10,7 +10,7 @@ import { npmrcForBuild } from './npm-settings.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
-suite('the base of the image', () => {
+suite('the base image', () => {
   const fails = (reason: string) => () => Promise.reject(new Error(reason));
   const works = () => Promise.resolve();
   const offline: BaseSources = {
@@ -22,19 +22,19 @@ suite('the base of the image', () => {
   };
   const chosen = (sources: Partial<BaseSources>) => baseImage(() => undefined, { ...offline, ...sources });
 
-  test("it is Node's public image, else one from Debian's archive, else one of the machine's programs", async () => {
+  test("prefers the public Node.js image, then Debian's archive, then the machine's programs", async () => {
     assert.equal(await chosen({ pull: works, bootstrap: works }), PUBLIC_BASE);
     assert.match(await chosen({ bootstrap: works, copy: works }), /^kubelab-base:debian13-/);
     assert.match(await chosen({ copy: works }), /^kubelab-base:[0-9a-f]{12}$/);
   });
 
-  test("one of the machine's programs is given up as soon as there is a better one", async () => {
+  test("replaces a base made from the machine's programs as soon as a better one is available", async () => {
     const has = (image: string) => Promise.resolve(/:[0-9a-f]{12}$/.test(image));
     assert.match(await chosen({ has }), /^kubelab-base:[0-9a-f]{12}$/);
     assert.equal(await chosen({ has, pull: works }), PUBLIC_BASE);
   });
 
-  test('a failure names the reason of the pull first, and on a Mac nothing else is tried', async () => {
+  test('reports the pull error first, and tries no fallback on macOS', async () => {
     await assert.rejects(chosen({}), /pull rate limit.*\n.*mmdebstrap.*\n.*busybox.*\n.*docker login/);
     await assert.rejects(chosen({ platform: 'darwin', copy: works }), /pull rate limit.*\n.*docker login/);
   });
@@ -51,13 +51,13 @@ suite('the base of the image', () => {
 suite("the machine's settings in the build", () => {
   const build = { dockerfile: 'Dockerfile', image: 'kubelab:1', base: PUBLIC_BASE };
 
-  test('a proxy is given in both spellings, and its password is in no argument', () => {
+  test('passes a proxy in upper and lower case, and keeps its password out of the arguments', () => {
     const { words, env } = buildCommand(build, true, { HTTP_PROXY: 'http://ada:s3cret@proxy:3128' });
     assert.match(words.join(' '), /--load --build-arg HTTP_PROXY --build-arg http_proxy \.$/);
     assert.equal(env.http_proxy, 'http://ada:s3cret@proxy:3128');
   });
 
-  test("a proxy or mirror on the machine's loopback makes the build use the machine's network", () => {
+  test('uses the host network if a proxy or mirror is on loopback', () => {
     const isOnMachine = (registry: string, shell = {}) =>
       buildCommand({ ...build, registry }, false, shell).words.includes('host');
     assert.equal(isOnMachine('https://npm.example/'), false);
@@ -65,7 +65,7 @@ suite("the machine's settings in the build", () => {
     assert.equal(isOnMachine('https://npm.example/', { https_proxy: '127.0.0.1:3128' }), true);
   });
 
-  test('npm gets its registries with their logins, and no other login or setting', () => {
+  test("passes npm's registries and their credentials, but no other credentials or settings", () => {
     const config = { registry: 'https://npm.example/all/', proxy: null, noproxy: ['a', 'b'], prefix: '/usr' };
     const file = [`//npm.example/all/:_authToken=\${TOKEN}`, '//other.example/:_authToken=x', 'fund=false'];
     assert.equal(
@@ -76,12 +76,12 @@ suite("the machine's settings in the build", () => {
 });
 
 suite('on Windows', () => {
-  test('git gives the scripts LF', () => {
+  test('git checks out scripts with LF line endings', () => {
     const words = ['-C', ROOT, 'check-attr', 'eol', 'kubelab', 'images/member.sh'];
     assert.equal(execFileSync('git', words).toString(), 'kubelab: eol: lf\nimages/member.sh: eol: lf\n');
   });
 
-  test('npm start names WSL2 and Compose', () => {
+  test('npm start suggests WSL 2 and Compose', () => {
     const script = `Object.defineProperty(process, 'platform', { value: 'win32' }); require('./scripts/refuse-windows.cjs')`;
     const { status, stderr } = spawnSync(process.execPath, ['-e', script], { cwd: ROOT, encoding: 'utf8' });
     assert.equal(status, 1);

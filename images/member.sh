@@ -1,7 +1,7 @@
 #!/bin/sh
 # Starts kubelab in the members' image: the component's bundle, or an installed package's own JavaScript, or the sources.
 root=${0%/images/member.sh}
-# The flags of V8 are those of packages/lab/src/self.ts.
+# The V8 flags are the same as in packages/lab/src/self.ts.
 case $1 in
   apiserver | shared-process) heap=--max-semi-space-size=4 ;;
   etcd-lite) heap='--max-semi-space-size=2 --single-threaded-gc --no-concurrent-recompilation' ;;

@@ -22,7 +22,7 @@ export async function readNpmSettings(): Promise<NpmSettings> {
     const path = config[key];
     return typeof path === 'string' ? readFile(path.replace(/^~/, homedir()), 'utf8').catch(() => '') : '';
   };
-  // npm does not list logins.
+  // `npm config list` hides credentials, so they are read from the files.
   const files = await Promise.all(['globalconfig', 'userconfig'].map(async (key) => textOf(key)));
   const project = await readFile('.npmrc', 'utf8').catch(() => '');
   return {
@@ -35,7 +35,7 @@ export async function readNpmSettings(): Promise<NpmSettings> {
   };
 }
 
-/** The settings of registries and proxies, with the logins of these registries and no others. Pure. */
+/** Returns the registry and proxy settings, with the credentials of these registries only. Pure. */
 export function npmrcForBuild(
   config: Readonly<Record<string, unknown>>,
   files: readonly string[],
@@ -53,7 +53,7 @@ export function npmrcForBuild(
   return `${[...settings, ...logins].join('\n')}\n`;
 }
 
-/** Writes npm's settings and the private authorities into the checkout, so that Compose builds with them too. Returns the URL of npm's registry. */
+/** Writes npm's settings and the private CAs into the checkout, where Compose also finds them. Returns the npm registry's URL. */
 export async function writeMachineSettings(): Promise<string | undefined> {
   const folder = join(import.meta.dirname, '../.cache/machine');
   const { npmrc, registry, authorities } = await readNpmSettings();

@@ -7,22 +7,22 @@ import { sourcesHash as pageHash, STAMP_FILE } from '../packages/dashboard/src/s
 import { IMAGE_BUNDLES, stagedName } from './compile.ts';
 
 /**
- * The first step of the image's build, before any package is installed: `node images/sort-context.ts FOLDER`. It mends the context in
- * place, and writes what later stages depend on into `manifests`, `machine` and `steps` of the folder.
+ * The first step of the image build, before any package is installed: `node images/sort-context.ts FOLDER`. It fixes up the context in
+ * place, and writes the inputs of later stages to `manifests`, `machine` and `steps` in that folder.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const PAGE = join(ROOT, 'packages/dashboard/dist');
 const [target = '/sorted'] = process.argv.slice(2);
 const textOf = (path: string) => readFile(resolve(ROOT, path), 'utf8').catch(() => '');
 
-// A shell takes the CR of a file from Windows for a part of each line's last word.
+// A checkout on Windows may have CRLF line endings, which break shell scripts.
 for (const script of globSync('{images,packages}/**/*.sh', { cwd: ROOT }))
   await writeFile(join(ROOT, script), (await textOf(script)).replaceAll('\r\n', '\n'));
 
 for (const file of globSync(['package.json', 'package-lock.json', 'packages/*/package.json'], { cwd: ROOT }))
   await cp(join(ROOT, file), join(target, 'manifests', file));
 
-// `npm run images` has written the machine's settings into `.cache/machine`. The others are put into the checkout by hand.
+// `npm run images` writes the machine's settings to `.cache/machine`. Users add the other files to the checkout by hand.
 await mkdir(join(target, 'machine'));
 const authorities = [await textOf('.cache/machine/authorities.pem'), ...authoritiesOfCheckout()];
 await writeFile(join(target, 'machine/authorities.pem'), authorities.join(''));
@@ -30,7 +30,7 @@ const npmrc = [await textOf('.npmrc'), await textOf('.cache/machine/npmrc')];
 await writeFile(join(target, 'machine/npmrc'), npmrc.join('\n'));
 await rm(join(ROOT, '.npmrc'), { force: true });
 
-// A page or bundles of earlier sources must not get into the image.
+// An outdated dashboard build or outdated bundles must not end up in the image.
 const isCurrent = new Map([
   [PAGE, (await textOf(join(PAGE, STAMP_FILE))) === pageHash()],
   [IMAGE_BUNDLES, (await stagedName()) === bundlesHash()],
@@ -39,6 +39,6 @@ await mkdir(join(target, 'steps'));
 for (const [folder] of [...isCurrent].filter(([, current]) => !current)) {
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
-  // A base with the dependencies in it has no npm. Its members run their sources, and the lab has no page.
+  // A base image that includes the dependencies has no npm. Its members then run from source, and the lab has no dashboard.
   if (!existsSync(join(ROOT, 'node_modules'))) await writeFile(join(target, 'steps/compile'), '');
 }

@@ -5,11 +5,11 @@ import { BUNDLES } from '../packages/lab/src/main-file.ts';
 import { COMPONENTS, sourceOf } from '../packages/lab/src/self.ts';
 
 /**
- * Run while the image is built: loads every process's sources once, so that what Node strips and compiles stands in the image's
- * cache and no member does it again. Loading does nothing else: a main file acts only when it is the one that was started.
+ * Runs during the image build. It imports the code of every process once to fill Node's compile cache, so that members start faster.
+ * Importing has no other effect, because a main file only starts its component when it is run directly.
  */
 
-/** What the processes load only when they come to need it. */
+/** Modules that the processes import lazily. */
 const LAZY = [
   '@kubelab/api/server',
   '@kubelab/pki',

@@ -61,7 +61,7 @@ async function listenForMembers(context: Context, otherRoutes: OtherRoutes | und
 async function listenForMetrics({ flags, log, onStop }: Context): Promise<void> {
   const { 'client-ca-file': ca, 'tls-cert-file': cert, 'tls-private-key-file': key } = flags;
   await serveMetricsPort({ flags, log, ca, cert, key }).then(onStop, (err: unknown) =>
-    log.error('metrics are not served', { err }),
+    log.error('could not serve metrics', { err }),
   );
 }
 
@@ -70,14 +70,11 @@ function listenAsRegistry(context: Context): void {
   const registry = serveRegistry(new RegistryStore(join(flags['images-dir'], 'registry')));
   for (const listen of flags['registry-listen']) {
     const { host, port } = requireAddress(listen);
-    const server = http.createServer(
-      IDLE_CONNECTION,
-      listener(context, 'request of the registry failed', registry),
-    );
+    const server = http.createServer(IDLE_CONNECTION, listener(context, 'registry request failed', registry));
     // Pushing a layer may take longer than Node's default limit for a request.
     server.requestTimeout = 0;
     // The lab still works without its registry.
-    server.once('error', (err) => log.error('the registry is not served', { listen, err }));
+    server.once('error', (err) => log.error('could not serve the registry', { listen, err }));
     server.listen(port, host);
     onStop(() => server.close().closeAllConnections());
   }
@@ -98,10 +95,10 @@ function listener(
   };
 }
 
-/** A push and a cut write into the user's folder, and this process is root. */
+/** This process runs as root, and pushes and network cuts write files into the user's folder. */
 export function giveFilesToUser({ flags, log }: Context): Promise<unknown> {
   return giveToOwnerOf(flags['images-dir'], flags['images-dir']).then(
     (err) => err !== undefined && log.debug("could not change the owner of the lab's files", { err }),
-    (err: unknown) => log.warn('the folder of images is not readable', { err }),
+    (err: unknown) => log.warn('could not read the images folder', { err }),
   );
 }

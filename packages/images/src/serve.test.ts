@@ -38,23 +38,23 @@ suite('image server', () => {
     assert.equal(await (await get(`/v1/images/save?name=${NAME}`)).text(), 'the archive');
   });
 
-  test('the toolbox is there without being stored, with an id that fits whatever a node has of it', async () => {
+  test('serves the toolbox without storing it, with an id that matches any copy on a node', async () => {
     assert.deepEqual(await (await get(`/v1/images/inspect?name=${TOOLBOX_IMAGE}`)).json(), { id: 'any' });
   });
 
-  test('a node that may not pull gets loaded images only', async () => {
+  test('serves only loaded images to a node that may not pull', async () => {
     assert.equal(await (await get(`/v1/images/save?name=${NAME}&scope=loaded`)).text(), 'the archive');
     assert.equal((await get(`/v1/images/inspect?name=${TOOLBOX_IMAGE}&scope=loaded`)).status, 404);
   });
 
-  test('what nobody has is not found, what makes no sense is refused', async () => {
+  test('returns 404 for unknown images, and rejects invalid requests', async () => {
     assert.equal((await get('/v1/images/inspect?name=kubelab-test/none:1')).status, 404);
     assert.equal((await get('/v1/images/save?name=kubelab-test/none:1')).status, 404);
     assert.equal((await get('/v1/images/inspect')).status, 400);
     assert.equal((await get('/v1/other?name=x')).status, 404);
   });
 
-  test('IMG-1 nobody but a node is served', async () => {
+  test('IMG-1 serves only nodes', async () => {
     identity = 'system:kube-proxy';
     assert.equal((await get(`/v1/images/save?name=${NAME}`)).status, 403);
     identity = 'system:node:node-1';

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { type ImageStore, inspectInEngine, saveFromEngine } from '@kubelab/lab/images';
 import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
 
-/** Kubelets take this id for any image. The toolbox's own id is only known once it is packed, which may take longer than they wait. */
+/** Kubelets treat this id as matching any image. The toolbox's real id is only known after packing it, which may exceed their timeout. */
 const UNKNOWN_ID = { id: 'any' };
 
 /**

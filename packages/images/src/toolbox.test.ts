@@ -19,7 +19,7 @@ import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
 const skip =
   process.platform === 'linux' && process.getuid?.() === 0 ? false : 'needs root on Linux for chroot';
 
-test('on a machine without busybox the toolbox is a sound image, whose programs need nothing outside it', {
+test('without BusyBox, the toolbox is still a valid image whose programs have all their libraries', {
   skip,
 }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-toolbox-'));
@@ -57,7 +57,7 @@ test('on a machine without busybox the toolbox is a sound image, whose programs 
   assert.equal(said, `${process.version} 127.0.0.7\n`);
 });
 
-test('wget -T downloads, also slowly, and gives up on a silent server', {
+test('wget -T completes slow downloads, and times out on a server that does not respond', {
   skip: skip || ((await findProgram('busybox')) === undefined && 'busybox is not installed'),
 }, async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'kubelab-toolbox-'));

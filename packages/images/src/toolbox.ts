@@ -9,10 +9,10 @@ import { findProgram, tryRun } from '@kubelab/lab/processes';
 import { type Pack, pack } from 'tar-stream';
 import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
 
-/** The name is below `localhost`, so that a node never pulls a stranger's image while the image server is down. */
+/** The name starts with `localhost`, so that a node never pulls an untrusted image while the image server is down. */
 export const TOOLBOX_IMAGE = 'localhost/kubelab-toolbox:1';
 
-/** These are taken where the machine has no busybox, so that a user can still look around in a pod. */
+/** These programs are used if the machine has no BusyBox, so that a user can still look around in a pod. */
 const BASIC_PROGRAMS = ['sh', 'cat', 'env', 'ls', 'sleep'];
 /** Before version 2.34, glibc loads these libraries when it first resolves a name, so `ldd` does not list them. */
 const RESOLVER_LIBRARIES = ['libnss_dns.so.2', 'libnss_files.so.2', 'libresolv.so.2'];
@@ -22,7 +22,7 @@ const TEXTS = {
   'etc/nsswitch.conf': 'hosts: files dns\n',
 };
 const CHUNK_BYTES = 1 << 20;
-/** All entries have one time, so that the same files always give the same image. */
+/** All entries have the same timestamp, so that the image is reproducible. */
 const mtime = new Date(0);
 
 interface Contents {
@@ -30,7 +30,7 @@ interface Contents {
   readonly files: ReadonlyMap<string, string>;
   /** Programs that are not copied from the machine as they are, by their paths in the image. */
   readonly generated: ReadonlyMap<string, Buffer>;
-  /** The names under which busybox is called. */
+  /** The names of the BusyBox applets. */
   readonly applets: readonly string[];
   readonly libraryFolders: readonly string[];
 }
@@ -83,7 +83,7 @@ async function findContents(): Promise<Contents> {
 /** `ldd` fails for a static program, which needs no library. */
 async function librariesOf(program: string): Promise<string[]> {
   const lines = (await tryRun(['ldd', program])) ?? '';
-  // musl and newer versions of glibc write "path => path" for the loader, which is looked for at the first one.
+  // musl and newer versions of glibc print "path => path" for the loader. Programs look for it at the first path.
   return [...lines.matchAll(/(?<=^\s*|=> )\/.*?(?= => | \(0x)/gm)].map(([path]) => join(path));
 }
 
@@ -110,7 +110,7 @@ function foldersAbove(path: string): string[] {
   return folder === '.' ? [] : [...foldersAbove(folder), folder];
 }
 
-/** A tar that `fill` writes while it is read. A failure of `fill` is an error of the stream. */
+/** Returns a tar stream that `fill` writes while it is read. If `fill` fails, the stream emits the error. */
 function packed(fill: (tar: Pack) => Promise<void>): Readable {
   const tar = pack();
   fill(tar).then(

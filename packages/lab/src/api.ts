@@ -83,7 +83,7 @@ export async function adminAccess(lab: DriverLab) {
   return { url: apiUrl(lab), identity: credentialsOf(join(lab.folder.path, 'pki'), 'admin') };
 }
 
-/** Reading the keys costs more than a refused connection, and a starting lab is asked many times. */
+/** Clients are cached, because a starting lab is polled often and loading the keys costs more than a refused connection. */
 const adminClients = new WeakMap<DriverLab, ApiClient>();
 
 function adminOf(lab: DriverLab): ApiClient {
@@ -114,8 +114,8 @@ export async function openApiStream(lab: DriverLab, path: string): Promise<Incom
 const METRICS_MS = 3000;
 
 /**
- * The names of upstream's schedulers and controller managers that lead. Their Leases name a host and a random number, so each process is
- * asked for its metrics. One that does not answer is not counted.
+ * Returns the names of the upstream schedulers and controller managers that are leaders. Their Leases only contain a host name and a random
+ * suffix, so each process's metrics are read instead. A process that does not respond is skipped.
  */
 export async function upstreamLeaders(lab: DriverLab): Promise<string[]> {
   const elected = describeLab(lab.plan).members.filter(

@@ -1,4 +1,4 @@
-/** What was done to a lab's members on request, and when. A recording shows it. */
+/** The log of operations on a lab's members, which recordings show. */
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -9,17 +9,17 @@ export type Operation = (typeof OPERATIONS)[number];
 export interface LoggedFault {
   /** Milliseconds since 1970. */
   readonly atMs: number;
-  /** A reset names no members, and brings all back. */
+  /** A reset lists no members, because it brings all of them back. */
   readonly operation: Operation | 'reset';
   readonly members: readonly string[];
 }
 
-/** One line of JSON for each operation, in the lab's folder of images, which the control service of every driver reaches. */
+/** One line of JSON for each operation. The file is in the lab's images folder, which the control service can always access. */
 const FILE = 'faults.jsonl';
-/** Past this size the older half goes. */
+/** When the file exceeds this size, its older half is dropped. */
 const BYTES_MAX = 1024 * 1024;
 
-/** Does the work, and logs it with the time of its start if it succeeds. A log that cannot be written does not make the work fail. */
+/** Runs `work`, and logs it with its start time if it succeeds. Errors from writing the log are ignored. */
 export async function logFault(
   images: string,
   operation: LoggedFault['operation'],
@@ -40,7 +40,7 @@ async function append(path: string, line: string): Promise<void> {
   await file.appendFile(kept + line);
 }
 
-/** The oldest first. Lines that are not whole are passed over. */
+/** Returns the faults, oldest first. Incomplete lines are skipped. */
 export async function loggedFaults(images: string): Promise<LoggedFault[]> {
   const text = await readFile(join(images, FILE), 'utf8').catch(() => '');
   const lines =
@@ -73,7 +73,7 @@ export interface LastFault {
   readonly atMs: number;
 }
 
-/** A fault is caused even where it cannot be noted. */
+/** Write errors are ignored, so that they do not prevent the fault. */
 export async function noteFault(images: string, member: string): Promise<void> {
   await writeFile(join(images, LAST_FAULT_FILE), JSON.stringify({ member, atMs: Date.now() })).catch(
     () => undefined,

@@ -15,7 +15,7 @@ export async function openLab(name: string): Promise<OpenLab> {
   return (state === undefined ? await openCompose(name) : undefined) ?? withDriver(folder, state);
 }
 
-/** The lab in this folder, of whichever home. */
+/** Opens the lab in this folder, which may be in any home folder. */
 export async function openFolder(folder: LabFolder): Promise<OpenLab> {
   return withDriver(folder, await folder.read());
 }
@@ -54,7 +54,7 @@ export function requireMember(plan: LabPlan, name: string): MemberPlan {
   );
 }
 
-/** The members that these names and ranges stand for, each once. */
+/** Resolves member names and ranges, without duplicates. */
 export function requireMembers(plan: LabPlan, words: readonly string[]): MemberPlan[] {
   return [...new Set(words.flatMap((word) => namesOf(plan, word)))].map((name) => requireMember(plan, name));
 }
@@ -64,7 +64,7 @@ export async function setDown(
   lab: OpenLab,
   change: (down: readonly string[]) => readonly string[],
 ): Promise<void> {
-  // The engine remembers it for Compose, and a state would make the folder one that `kubelab down` removes.
+  // For Compose, the engine remembers stopped containers. A state file would also make `kubelab down` remove the folder.
   if (!describeLab(lab.plan).managesMembers) return;
   await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
 }

@@ -31,7 +31,7 @@ export async function operate(
   );
 }
 
-/** Does the work for one member after another, and for many at a time if they are in shared processes. */
+/** Runs `work` for one member at a time, or in batches if the members are in shared processes. */
 export async function inTurns(
   members: readonly MemberPlan[],
   work: (member: MemberPlan) => Promise<void>,

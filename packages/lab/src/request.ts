@@ -3,11 +3,11 @@ import { request, type RequestOptions } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 
 export interface Sent extends RequestOptions {
-  /** Is sent as JSON. */
+  /** Sent as JSON. */
   readonly body?: unknown;
 }
 
-/** Sends a request and returns the response unread. `timeout` limits each pause, also while the response is being read. */
+/** Sends a request and returns the response unread. `timeout` is an idle timeout, which also applies while the response is read. */
 export async function sendRequest(url: string, { body, ...options }: Sent): Promise<IncomingMessage> {
   const open = url.startsWith('http:')
     ? (await import('@kubelab/component-base/http')).http.request

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { PassThrough, type Readable } from 'node:stream';
 
-/** The number of words of a command that an error message shows. */
+/** How many elements of a command line an error message shows. */
 const WORDS_SHOWN = 4;
 
 export class CommandError extends Error {
@@ -55,7 +55,7 @@ export async function tryRun(words: readonly string[], input?: string): Promise<
   }
 }
 
-/** Runs a program on this terminal and returns its exit code, which for a signal is what a shell gives. */
+/** Runs a program on this terminal and returns its exit code. As in a shell, that is 128 + N for signal N. */
 export function runHere(words: readonly string[]): Promise<number> {
   const [command = '', ...args] = words;
   return new Promise((resolve, reject) => {

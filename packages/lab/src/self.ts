@@ -42,7 +42,7 @@ const NODE_OPTIONS = [
 const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // An API server creates many short-lived objects for each request. With a larger young generation fewer of them are copied.
   apiserver: ['--max-semi-space-size=4'],
-  // The store's other threads have the lowest priority. On a busy machine it would wait for them, and their unfinished work fills memory.
+  // etcd's background threads have the lowest priority. On a busy machine it would wait for them, and their backlog would fill memory.
   'etcd-lite': ['--max-semi-space-size=2', '--single-threaded-gc', '--no-concurrent-recompilation'],
   // The young generation grows when hundreds of nodes are busy.
   'shared-process': ['--max-semi-space-size=16'],

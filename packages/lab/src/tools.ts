@@ -7,7 +7,7 @@ export async function missingTools(names: readonly string[]): Promise<string[]> 
   return names.filter((_, i) => found[i] === undefined);
 }
 
-/** The path of the first installed program of this name. The folders of root's tools are searched for all users. */
+/** Finds a program in PATH. `/usr/sbin` and `/sbin` are searched too, even for non-root users. */
 export async function findProgram(name: string): Promise<string | undefined> {
   const folders = [...(process.env.PATH ?? '').split(':').filter(isAbsolute), '/usr/sbin', '/sbin'];
   for (const path of folders.map((folder) => join(folder, name))) {

@@ -4,7 +4,7 @@ import { DAEMON_CONFIG } from '@kubelab/lab/folder';
 import { flagList, type FlagValues, KUBE_PROXY_OPTIONS } from '@kubelab/lab/plan';
 import type { NodeFlags } from './flags.ts';
 
-/** One process of a node: either `kubelab` with these words or another program. */
+/** One process of a node: either `kubelab` or another program. */
 export interface ChildCommand {
   readonly name: 'kubelet' | 'node-helpers' | 'dockerd' | 'containerd';
   /** Absent means kubelab itself. */
@@ -27,11 +27,11 @@ const ENDPOINTS: Readonly<Record<string, string>> = {
   hollow: 'hollow',
 };
 
-/** Both are lists with a comma. */
+/** Both fields are comma-separated lists. */
 export interface NodeAddresses {
-  /** Those in the Node object. */
+  /** The addresses in the Node object. */
   readonly nodeIp: string;
-  /** Those on which the node's servers listen, if there are more. */
+  /** The addresses that the node's servers listen on, if they differ. */
   readonly listenIps?: string | undefined;
 }
 
@@ -44,11 +44,11 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     master: flags.master,
     'hostname-override': flags.name,
     'node-ip': nodeIp,
-    // A node with two families answers on both.
+    // A dual-stack node listens on both families.
     address: listenIps === undefined ? nodeIp : '::',
     port: flags['kubelet-port'],
     'root-dir': `${flags['data-dir']}/kubelet`,
-    // The folder is beside those of all nodes.
+    // All nodes share this folder, which is next to their data folders.
     'shared-volumes-dir': join(flags['data-dir'], '..', 'shared-volumes'),
     'container-runtime-endpoint': ENDPOINTS[flags.runtime] ?? 'unix:///run/docker.sock',
     // As with kubeadm, pods use the primary family for DNS queries.
@@ -76,7 +76,7 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     words['pod-manifest-path'] = `${flags['data-dir']}${MANIFESTS}`;
     words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
   } else {
-    // The disk belongs to the machine. Its fill level is no reason to evict a lab's pods or remove its images.
+    // The disk belongs to the host, so disk pressure must not evict the lab's pods or remove its images.
     words['eviction-hard'] = 'memory.available<100Mi';
     words['eviction-pressure-transition-period'] = '30s';
     words['image-gc-high-threshold'] = 100;
@@ -153,7 +153,7 @@ export function dockerdCommand(
     ...bridgeNetworks(podCidr),
     mtu,
     iptables: 'false',
-    // Since version 27 the rules for IPv6 are on, whatever `iptables` says.
+    // Since Docker 27, IPv6 rules are enabled regardless of `iptables`.
     ip6tables: 'false',
     'ip-masq': 'false',
     'userland-proxy': 'false',
@@ -164,10 +164,10 @@ export function dockerdCommand(
   return { name: 'dockerd', program: 'dockerd', args: flagList(words), env };
 }
 
-/** An engine's bridge always has an IPv4 network: in an IPv6 cluster one that leads nowhere. */
+/** Docker's bridge always needs an IPv4 network. An IPv6 cluster gives it this unused one. */
 const UNUSED_IPV4 = '169.254.77.0/24';
 
-/** The engine's bridge takes the pod networks; `podCidr` has a comma between those of two families. */
+/** Configures the engine's bridge with the pod CIDR, which is a comma-separated pair for dual-stack. */
 function bridgeNetworks(podCidr: string): Record<string, string> {
   const four = ofFamily(podCidr, 'IPv4') ?? UNUSED_IPV4;
   const six = ofFamily(podCidr, 'IPv6');

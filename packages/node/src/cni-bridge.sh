@@ -1,9 +1,8 @@
 #!/bin/sh
-# CNI plugin of a kubelab node: joins pods to the node's bridge with addresses of its pod CIDRs.
-# Needs nothing but `ip` and `nsenter`. Numbers that are taken lie in /run, which goes with the node and all its pods.
-#
-# It runs twice for every pod, and each program or subshell costs more than all the rest of it. So it uses the shell's own commands, its
-# functions set variables instead of printing, and `ip` runs once on each side of the pod's link.
+# The CNI plugin of a kubelab node. It connects pods to the node's bridge and gives them addresses from the pod CIDRs. It needs only `ip`
+# and `nsenter`. Allocated addresses are recorded in /run, which disappears with the node and its pods.
+# The script runs twice for every pod, and starting a program or subshell costs more than all the rest. It therefore uses shell builtins,
+# its functions set variables instead of printing, and `ip` runs once on each side of the pod's link.
 config=
 while read -r line || [ -n "$line" ]; do config=$config$line; done
 
@@ -34,8 +33,8 @@ if [ "$CNI_COMMAND" = VERSION ]; then
   exit 0
 fi
 
-# containerd insists on a plugin of this name. With the bridge plugin it only answers, because lo is switched on below, together with the
-# pod's link. In the standard folder it works beside the user's plugin.
+# containerd requires a plugin named loopback. Next to the bridge plugin it only prints its result, because lo is brought up below, with the
+# pod's link. Next to a plugin that the user installed, it brings lo up itself.
 if [ "${0##*/}" = loopback ]; then
   if [ "$CNI_COMMAND" = ADD ] && [ ! -e "${0%/*}/kubelab-bridge" ]; then
     nsenter "-n$CNI_NETNS" ip link set lo up || fail "the loopback interface cannot be set up"
@@ -46,7 +45,7 @@ if [ "${0##*/}" = loopback ]; then
   exit 0
 fi
 
-# By its path, because some shells have a smaller `ip` of their own.
+# Finds `ip` by its path, because some shells have a limited built-in version.
 ip=ip
 IFS=:
 for folder in $PATH; do
@@ -81,14 +80,14 @@ END
       "$ip" link add "$bridge" type bridge 2>/dev/null
       [ -n "$subnet" ] && "$ip" address add "$gateway/$mask" dev "$bridge" 2>/dev/null
       [ -n "$prefix6" ] && "$ip" address add "$gateway6/$mask6" dev "$bridge" nodad 2>/dev/null
-      "$ip" link set "$bridge" up || fail "the bridge cannot be made"
+      "$ip" link set "$bridge" up || fail "cannot create the bridge"
     fi
     [ -d "$state/pods" ] || mkdir -p "$state/taken" "$state/pods"
-    # From behind the last number on: one that was just given back may still be remembered somewhere.
+    # Continues after the last allocated address, because an address that was just released may still be cached somewhere.
     { read -r last <"$state/last"; } 2>/dev/null || last=1
     tries=0
     own=
-    # With this option, making a file succeeds for one caller only.
+    # With noclobber, only one caller can create the file.
     set -C
     while [ -z "$own" ] && [ $tries -lt $((size - 3)) ]; do
       tries=$((tries + 1))
@@ -100,9 +99,9 @@ END
     [ -n "$own" ] || fail "no free address in $subnet"
     echo "$own" >"$state/last"
     echo "$own" >"$state/pods/$CNI_CONTAINERID"
-    # Pods send no larger packets than their node does. The bridge follows its ports.
+    # Pods get the node's MTU if that is below 1500. The bridge takes its MTU from its ports.
     { read -r mtu </sys/class/net/eth0/mtu && [ "$mtu" -lt 1500 ]; } 2>/dev/null || mtu=1500
-    "$ip" -batch - <<END || { release; fail "the pod's interface cannot be made"; }
+    "$ip" -batch - <<END || { release; fail "cannot create the pod's interface"; }
 link add $host_end mtu $mtu master $bridge up type veth peer name $CNI_IFNAME mtu $mtu netns ${CNI_NETNS##*/}
 link set $host_end type bridge_slave hairpin on
 END

@@ -9,7 +9,7 @@ const skip =
   spawnSync('unshare', [...ALONE, 'ip', 'link', 'add', 'type', 'bridge']).status !== 0 &&
   'needs root and `ip`';
 
-/** Runs a script in namespaces that end with it. There `add POD` and `del POD` call the plugin as containerd does. */
+/** Runs a script in temporary namespaces. In it, `add POD` and `del POD` call the plugin as containerd does. */
 function onNode(podCidr: string, script: string): string {
   const { plugins, ...network } = networkConfig(podCidr);
   const prelude = `
@@ -52,7 +52,7 @@ test("a pod gets an address and a route of each family, and its node's MTU", { s
     assert.match(lines.join('\n'), wanted);
 });
 
-test('pods that start at once get different addresses, and one that is given back is used again', {
+test('pods that start concurrently get different addresses, and a released address is reused', {
   skip,
 }, () => {
   const script = `

@@ -20,7 +20,7 @@ test("reference plugins are copied if installed, and never replace the user's", 
   assert.equal(await readFile(join(own, 'portmap'), 'utf8'), 'own');
 });
 
-test("a mount of a CNI folder or of a file in it counts as the user's", () => {
+test('detects that the user has mounted a CNI folder or a file in it', () => {
   const mounted = (path: string) =>
     hasMountIn(`20 1 8:1 / / rw - ext4 /dev/a rw\n21 20 8:1 /x ${path} rw - ext4 /dev/a rw\n`, '/opt/cni');
   const paths = ['/opt/cni', '/opt/cni/bin', '/opt/cni/bin/bridge', '/opt', '/opt/cni2'];

@@ -14,7 +14,7 @@ const CLIENT_FILES = {
   '/etc/nerdctl/nerdctl.toml': 'namespace = "k8s.io"\n',
 };
 
-/** A string of JSON is also one of TOML. */
+/** A JSON string is also a valid TOML string. */
 const quoted = (value: string) => JSON.stringify(value);
 
 /** Prepares containerd with its CRI plugin as the node's only engine, and the pods' network with CNI. */
@@ -60,7 +60,7 @@ async function installBridgePlugin(programs: string, podCidr: string): Promise<C
   return { programs, config };
 }
 
-/** The plugin makes addresses of both families from one number; for IPv6 it puts the number behind `prefix6`. */
+/** The plugin derives the addresses of both families from one number. For IPv6 it appends the number to `prefix6`. */
 export function networkConfig(podCidr: string) {
   const six = parseNetwork(ofFamily(podCidr, 'IPv6') ?? '');
   const plugin = {
@@ -71,7 +71,7 @@ export function networkConfig(podCidr: string) {
   return { cniVersion: '0.4.0', name: 'kubelab', plugins: [plugin] };
 }
 
-/** Seven groups and a colon, all written out. */
+/** The first seven groups of the IPv6 address, uncompressed, and a trailing colon. */
 function prefixOf({ first }: IpNetwork): string {
   const groups = [112n, 96n, 80n, 64n, 48n, 32n, 16n].map((shift) =>
     ((first >> shift) & 0xffffn).toString(16),

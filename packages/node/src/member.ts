@@ -85,7 +85,7 @@ async function forwardRegistry(forward: string, log: Logger): Promise<() => Prom
   return () => balancer.stop();
 }
 
-/** Pods send no larger packets than their node does. `cni-bridge.sh` has the same rule. */
+/** Pods get the node's MTU if that is below 1500. `cni-bridge.sh` has the same rule. */
 async function podMtu(): Promise<number> {
   const own = Number(await readFile('/sys/class/net/eth0/mtu', 'utf8').catch(() => ''));
   return own > 0 && own < 1500 ? own : 1500;

@@ -11,8 +11,8 @@ import { registryHosts } from './containerd.ts';
 import { limitFiles } from './limits.ts';
 import { delegateUnified } from './prepare.ts';
 
-suite('the surroundings of a node', () => {
-  test("a node's engine learns from the machine's how to reach registries, and nothing else", () => {
+suite("a node's environment", () => {
+  test("a node's engine copies only the registry settings from the host's engine", () => {
     const host = {
       'exec-opts': ['native.cgroupdriver=systemd'],
       'data-root': '/mnt/docker',
@@ -33,7 +33,7 @@ suite('the surroundings of a node', () => {
     assert.deepEqual(daemonConfig(undefined, {}), {});
   });
 
-  test('containerd learns the same, with a file for each registry', () => {
+  test('containerd gets the same settings, in one file for each registry', () => {
     const host = {
       'registry-mirrors': ['https://mirror.example'],
       'insecure-registries': ['registry.lan:5000', '10.0.0.0/8'],
@@ -50,7 +50,7 @@ suite('the surroundings of a node', () => {
     );
   });
 
-  test('an engine gets the proxy of the lab, or else of its surroundings, but none on a loopback', () => {
+  test("an engine uses the lab's proxy or else the inherited one, but never a proxy on loopback", () => {
     const set = (settings: Record<string, string>, inherited: Record<string, string>) =>
       Object.entries(engineEnvironment({ env: settings }, inherited, ['10.244.0.0/16']))
         .filter(([, value]) => value !== '')
@@ -66,7 +66,7 @@ suite('the surroundings of a node', () => {
     assert.equal(proxiesOfDaemon({ proxies: { 'https-proxy': 'http://a:1' } }).httpsProxy, 'http://a:1');
   });
 
-  test('with cgroup v2 the node’s processes leave the root group before it hands controllers down', async (t) => {
+  test("with cgroup v2, the node's processes leave the root cgroup before controllers are delegated", async (t) => {
     const root = await mkdtemp(join(tmpdir(), 'cgroups-'));
     t.after(() => rm(root, { recursive: true }));
     await delegateUnified(silentLogger, root);
@@ -78,7 +78,7 @@ suite('the surroundings of a node', () => {
     assert.equal(await readFile(join(root, 'cgroup.subtree_control'), 'utf8'), '+cpu +memory +pids');
   });
 
-  test('a node is held to the CPU and memory that it declares', () => {
+  test('a node is limited to its declared CPU and memory', () => {
     const capacity = 'cpu=500m,memory=2Gi,pods=110';
     assert.deepEqual(limitFiles(capacity, true), [
       ['cpu.max', '50000 100000'],

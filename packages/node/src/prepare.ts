@@ -46,11 +46,11 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   const plugins = join(flags['data-dir'], 'plugins');
   await mkdir(plugins, { recursive: true });
   await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
-    log.error('volume drivers will not find the kubelet', { err: errorMessage(error) });
+    log.error('could not mount /var/lib/kubelet, which volume drivers need', { err: errorMessage(error) });
   });
   // Makes mounts propagate to pods that ask for it. This is limited to the node.
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
-    log.debug('mounts are not shared with pods', { err: errorMessage(error) });
+    log.debug('could not enable mount propagation', { err: errorMessage(error) });
   });
   // With a cgroup of its own below the machine's, the node does not need to delegate controllers, and the root cgroup belongs to the
   // machine.
@@ -67,10 +67,10 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   }
 }
 
-/** Where the first process of a node in namespaces has left the configured folders and files of the machine, by their numbers. */
+/** The folder in which a node's init script has staged the configured host mounts, named by their index. */
 const WAITING_MOUNTS = '/run/kubelab/mounts';
 
-/** Puts them in their places. A node does not start without one, because pods would write to its own files instead. */
+/** Moves the staged mounts to their targets. A failure stops the node, because pods would otherwise write to the node's own files. */
 export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
   // A mount inside another one comes after it.
   const inOrder = [...mounts.entries()].toSorted(
@@ -140,7 +140,7 @@ async function emptyRootGroup(root: string): Promise<void> {
   const pids = (await readFile(join(root, 'cgroup.procs'), 'utf8')).trim().split('\n');
   await mkdir(join(root, 'init'), { recursive: true });
   for (const pid of pids) {
-    // The process may have ended by now, which is fine too.
+    // The process may have exited in the meantime.
     await writeFile(join(root, 'init', 'cgroup.procs'), pid).catch(() => undefined);
   }
 }

@@ -1,8 +1,8 @@
 #!/bin/sh
-# First process of a node: starts the node's entry, hands signals on, reaps orphans of the engine.
+# The init process of a node. It starts the node's main process, forwards signals to it, and reaps orphaned processes.
 "$@" &
 child=$!
 trap 'kill -TERM $child' TERM INT
-# `wait` comes back at every signal and for every orphan; the node ends with its entry.
+# `wait` also returns for every signal and orphan, so it is repeated until the main process has exited.
 while kill -0 $child 2>/dev/null; do wait $child; code=$?; done
 exit "${code:-1}"

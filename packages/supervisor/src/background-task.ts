@@ -5,7 +5,7 @@ export type StopTask = () => void;
 /** Tasks begin later than the lab's members, which need the CPU first. */
 const DELAY_MS = 1000;
 
-/** Something that runs beside the lab's members, and whose failure does not disturb them. Its starts and stops happen one at a time. */
+/** A task that runs alongside the lab's members. Its failure does not affect them, and its starts and stops are serialized. */
 export class BackgroundTask {
   readonly #surroundings: Pick<Surroundings, 'clock' | 'log'>;
   readonly #failure: string;
@@ -24,7 +24,7 @@ export class BackgroundTask {
     this.#begin = begin;
   }
 
-  /** Begins the task unless it runs. */
+  /** Starts the task unless it is running. */
   async start(): Promise<void> {
     const started = this.#running.then((end) => end ?? this.#begin());
     this.#running = started.catch(() => undefined);

@@ -14,15 +14,12 @@ import { ProcessManager, processSpec, recordPids, type Spawn, spawnProcess } fro
 import { MemberHost } from './shared/member-host.ts';
 import { SharedProcesses } from './shared/shared-processes.ts';
 
-/**
- * The command that brings a lab up starts the members that only stand by when the lab is ready. After this time they start without it,
- * because it may have been interrupted.
- */
+/** `up` starts the standby replicas once the lab is ready. If `up` was interrupted, the supervisor starts them after this delay. */
 const STANDBY_DELAY_MS = 20_000;
-/** The same for members that wait until upstream's API server has the lab's roles. */
+/** The corresponding delay for members that wait for the lab's RBAC roles in upstream's API server. */
 const ROLES_DELAY_MS = 60_000;
 
-/** The members of one lab as processes that are kept running. */
+/** Keeps the members of one lab running as processes. */
 export class KeptMembers {
   readonly folder: LabFolder;
   readonly clock: Clock;
@@ -66,7 +63,7 @@ export class KeptMembers {
     return state.plan;
   }
 
-  /** Starts members as the plan has them now. */
+  /** Starts members with their settings from the current plan. */
   async start(names: readonly string[]): Promise<MemberPlan[]> {
     const { plan } = await this.#readState();
     return names.map((name) => {
@@ -93,7 +90,7 @@ export class KeptMembers {
     }
   }
 
-  /** Writes the list of processes for the next supervisor, once the one that is being started is in it. */
+  /** Writes the list of processes for the next supervisor. The write is deferred, so that it includes the process being started. */
   #record(): void {
     if (this.#isRecordDue) return;
     this.#isRecordDue = true;

@@ -9,7 +9,7 @@ import { askSupervisor, LabFolder, type SupervisorRequest } from '@kubelab/lab';
 import { testPlan } from '@kubelab/lab/testing';
 import { supervisor } from './member.ts';
 
-/** Supervises a lab in a home of its own. Its only member is a program that sleeps. */
+/** Supervises a lab in a temporary home folder. Its only member is a program that sleeps. */
 async function supervise(t: TestContext) {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-supervisor-'));
   const folder = new LabFolder('lab', home);
@@ -31,7 +31,7 @@ async function supervise(t: TestContext) {
   return { running, ask };
 }
 
-test('two supervisors in one process keep their own members, and each ends alone', async (t) => {
+test('two supervisors in one process manage their own members, and stop independently', async (t) => {
   const [a, b] = [await supervise(t), await supervise(t)];
   assert.equal((await a.ask({ op: 'kill', member: 'etcd-1' }))?.state, 'down');
   assert.equal((await b.ask({ op: 'status' }))?.state, 'running');

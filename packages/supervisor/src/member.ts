@@ -11,7 +11,7 @@ const supervisorFlags = {
   name: { type: 'string', required: true, description: 'the name of the lab' },
 } as const;
 
-/** The time that the answer to `shutdown` has to leave, before the supervisor ends. */
+/** The delay that lets the reply to `shutdown` be sent before the supervisor exits. */
 const LAST_ANSWER_MS = 50;
 
 /** The supervisor of a lab with the `netns` or `hollow` driver. The lab's members are its children. */
@@ -21,7 +21,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
   flags: supervisorFlags,
   async start({ flags, env, log, clock, onStop, stop, fatal }) {
     const folder = new LabFolder(flags.name, labHome(env));
-    // 1. End the members of a supervisor that died, because they hold the ports.
+    // 1. Kill the members of a supervisor that has died, because they still hold their ports.
     await endLeftovers(folder.path, log);
 
     // 2. Start the members.
@@ -30,13 +30,13 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const plan = await members.startAll();
     if (plan.members.some(({ process }) => process === SUPERVISOR)) members.host.takeOverProcess(fatal);
 
-    // 3. Begin the other tasks a moment later. Their code is not loaded before.
+    // 3. Start the other tasks after a short delay. Their code is only loaded then.
     const task = (name: keyof typeof tasks, failure: string) =>
       new BackgroundTask({ clock, log }, failure, async () => (await import('./tasks.ts'))[name](members));
-    const control = task('serveDashboard', 'the dashboard cannot control members');
-    const pods = task('showMembers', 'the members are not shown as pods');
-    const marks = task('markNodes', 'nodes that register again get no labels and taints');
-    const links = task('connectMachines', 'nodes on other machines are not connected');
+    const control = task('serveDashboard', 'could not start the control service');
+    const pods = task('showMembers', 'could not show the members as pods');
+    const marks = task('markNodes', 'could not start syncing node labels and taints');
+    const links = task('connectMachines', 'could not connect nodes on other machines');
     const routes = task('keepRoutes', 'could not add host routes to pods and Services');
     for (const each of [control, pods, marks, links, routes]) onStop(() => each.stop());
     for (const each of [control, pods, marks]) each.startLater();
@@ -44,12 +44,12 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
     const { hasBridge, hasControlPlane } = describeLab(plan);
     if (hasBridge && hasControlPlane) routes.startLater();
 
-    // 4. Answer the command line.
+    // 4. Serve requests from the command line.
     await rm(folder.socket, { force: true });
     const server = await serveSupervisor(folder.socket, async (request) => {
       await carryOut(request);
       const all = members.manager.list();
-      // A lab may have a thousand members, so the answer about one has only that one.
+      // A lab may have a thousand members, so a reply about one member leaves out the others.
       const processes = 'member' in request ? all.filter(({ name }) => name === request.member) : all;
       return { ok: true, pid: process.pid, processes };
     });

@@ -1,4 +1,4 @@
-/** What a supervisor does beside keeping members running. Each function begins one task and resolves with a function that ends it. */
+/** The supervisor's background tasks. Each function starts one task, and resolves with a function that stops it. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -47,7 +47,7 @@ export async function showMembers({ folder, manager, clock, log }: KeptMembers):
   return () => pods.stop();
 }
 
-/** Gives nodes that register again their labels and taints. */
+/** Restores the labels and taints of nodes that register again. */
 export async function markNodes({ folder, clock, log }: KeptMembers): Promise<StopTask | undefined> {
   const server = apiOf((await folder.read())?.plan);
   if (server === undefined) return undefined;
@@ -64,7 +64,7 @@ export async function connectMachines({ folder, clock, log }: KeptMembers): Prom
   return keepLinks({ api, server, clock, log }, (links) => applyLinks(plan, links));
 }
 
-/** Leads the machine's routes to pods and Services through a node that runs. */
+/** Keeps the host's routes to pods and Services on a running node. */
 export async function keepRoutes({ folder, manager, clock, log }: KeptMembers): Promise<StopTask> {
   const isUp = ({ name }: MemberPlan) =>
     !existsSync(folder.cutFile(name)) &&

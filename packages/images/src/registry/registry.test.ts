@@ -32,7 +32,7 @@ suite("the lab's registry", () => {
     await rm(folder, { recursive: true });
   });
 
-  test('what is pushed in parts is pulled whole, by tag and by digest', async () => {
+  test('an image pushed in chunks can be pulled by tag and by digest', async () => {
     const begun = await call('/v2/team/web/blobs/uploads/', 'POST');
     assert.equal(begun.status, 202);
     const place = begun.headers.get('location') ?? '';
@@ -56,7 +56,7 @@ suite("the lab's registry", () => {
     assert.deepEqual(await (await call('/v2/_catalog')).json(), { repositories: ['team/web'] });
   });
 
-  test('content that is not what its digest says is refused, and what is not there is unknown', async () => {
+  test('rejects content that does not match its digest, and reports missing content as unknown', async () => {
     const place = (await call('/v2/web/blobs/uploads/', 'POST')).headers.get('location') ?? '';
     assert.equal((await call(`${place}?digest=${digestOf('a')}`, 'PUT', 'b')).status, 400);
     assert.equal((await call(`/v2/web/blobs/${digestOf('a')}`)).status, 404);
@@ -64,7 +64,7 @@ suite("the lab's registry", () => {
     assert.equal((await call('/v2/..%2f/manifests/x')).status, 400);
   });
 
-  test('signatures have tags of their own, and nothing replaces or deletes an image under its digest', async () => {
+  test('stores signatures under their own tags, and never replaces or deletes an image by digest', async () => {
     const [digest, at] = [digestOf('image'), '/v2/team/tags/signed'];
     const tag = digest.replace(':', '-');
     await call(`${at}/manifests/1`, 'PUT', 'image');

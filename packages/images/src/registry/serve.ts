@@ -5,7 +5,7 @@ import { RegistryStore } from './store.ts';
 
 const MANIFEST_BYTES_MAX = 4 << 20;
 const PATH = /^\/v2\/(.+?)\/(blobs\/uploads|blobs|manifests|tags)\/([^/]*)$/;
-/** Nothing is deleted, except with the lab. */
+/** There is no DELETE: images are only removed together with the lab. */
 const METHODS: Readonly<Record<string, readonly string[]>> = {
   'blobs/uploads': ['POST', 'PATCH', 'PUT', 'GET'],
   blobs: ['GET', 'HEAD'],
@@ -24,12 +24,12 @@ export function serveRegistry(store: RegistryStore) {
     if (url.pathname === '/v2/' || url.pathname === '/v2') return void response.end('{}');
     if (url.pathname === '/v2/_catalog') return json(response, { repositories: await store.repositories() });
     const [, repository = '', kind, rest = ''] = PATH.exec(url.pathname) ?? [];
-    // Clients take this answer to mean that there is no API for referrers, and keep signatures under tags.
+    // This response tells clients that there is no referrers API, so they store signatures under tags.
     if (kind === undefined) return refuse(response, 404, 'UNSUPPORTED', 'the registry has no such path');
     if (!RegistryStore.isName(repository))
-      return refuse(response, 400, 'NAME_INVALID', 'no such repository name');
+      return refuse(response, 400, 'NAME_INVALID', 'invalid repository name');
     if (!METHODS[kind]?.includes(request.method ?? ''))
-      return refuse(response, 405, 'UNSUPPORTED', `the registry takes no ${request.method} here`);
+      return refuse(response, 405, 'UNSUPPORTED', `method ${request.method} is not allowed for this path`);
     switch (kind) {
       case 'tags': {
         const tags = await store.tags(repository);
@@ -52,14 +52,14 @@ export function serveRegistry(store: RegistryStore) {
     repository: string,
     reference: string,
   ): Promise<void> {
-    if (!RegistryStore.isReference(reference)) return refuse(response, 400, 'TAG_INVALID', 'no such tag');
+    if (!RegistryStore.isReference(reference)) return refuse(response, 400, 'TAG_INVALID', 'invalid tag');
     if (request.method === 'PUT') {
       const content = await readAtMost(request, MANIFEST_BYTES_MAX);
       if (content === undefined) return refuse(response, 413, 'SIZE_INVALID', 'the manifest is too large');
       const mediaType = request.headers['content-type'] ?? 'application/vnd.oci.image.manifest.v1+json';
       const digest = await store.putManifest(repository, reference, mediaType, content);
       if (digest === undefined)
-        return refuse(response, 400, 'DIGEST_INVALID', 'the manifest does not have this digest');
+        return refuse(response, 400, 'DIGEST_INVALID', 'the manifest does not match the digest');
       response.writeHead(201, {
         location: `/v2/${repository}/manifests/${digest}`,
         'docker-content-digest': digest,
@@ -108,7 +108,7 @@ export function serveRegistry(store: RegistryStore) {
       return void response.end();
     }
     if (!RegistryStore.isDigest(digest) || !(await store.finish(id, digest)))
-      return refuse(response, 400, 'DIGEST_INVALID', 'the content does not have this digest');
+      return refuse(response, 400, 'DIGEST_INVALID', 'the content does not match the digest');
     response.writeHead(201, {
       location: `/v2/${repository}/blobs/${digest}`,
       'docker-content-digest': digest,

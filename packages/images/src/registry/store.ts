@@ -75,7 +75,7 @@ export class RegistryStore {
     return true;
   }
 
-  /** Returns the manifest's digest, or undefined if it was to be stored under another one. */
+  /** Returns the manifest's digest, or undefined if `reference` is a different digest. */
   async putManifest(
     repository: string,
     reference: string,
@@ -129,7 +129,7 @@ export class RegistryStore {
   }
 }
 
-/** The tag that lists an image's signatures looks like the file of the image's digest, so it gets a sign that no tag has. */
+/** A signature tag has the same form as the file name of a digest, so it gets a prefix that is not valid in tags. */
 function fileName(reference: string): string {
   return DIGEST_FILE.test(reference) ? `+${reference}` : reference.replace('sha256:', 'sha256-');
 }

@@ -6,7 +6,7 @@ import { DockerDriver } from '../drivers/docker/driver.ts';
 import { docker } from '../drivers/docker/engine.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 
-/** Acts on the containers that Compose has made. Making and removing them, their network and their volumes is left to Compose. */
+/** Operates on the containers that Compose has created. Compose itself creates and removes containers, networks and volumes. */
 export class ComposeDriver extends DockerDriver {
   override prepare(): Promise<void> {
     return Promise.resolve();

@@ -43,7 +43,7 @@ export function composeFile(): Readonly<Record<string, unknown>> {
   };
 }
 
-/** What a lab with IPv6 has otherwise than `docker-compose.yml`, as a file that Compose merges into that one. */
+/** The overlay file that Compose merges into `docker-compose.yml` for a lab with IPv6. */
 export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string, unknown>> {
   const plan = composePlan(undefined, family);
   const base = composePlan();
@@ -63,7 +63,7 @@ export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string,
   };
 }
 
-/** Smaller packets for the lab's network. It is a file of its own, because Compose refuses an existing network whose options differ. */
+/** Lowers the MTU of the lab's network. It is a separate file, because Compose rejects an existing network whose options differ. */
 export function composeMtuOverlay(): Readonly<Record<string, unknown>> {
   return { networks: { default: { driver_opts: { [MTU_OPTION]: `\${KUBELAB_MTU:-1280}` } } } };
 }
@@ -99,7 +99,7 @@ function kubectlService(plan: LabPlan): Service {
     pull_policy: 'never',
     profiles: ['tools'],
     entrypoint: ['kubectl', ...servers],
-    // Compose passes the machine's proxy on to containers, and the lab is not reached through it.
+    // Compose passes the machine's proxy on to containers, but requests to the lab must bypass it.
     environment: { KUBECONFIG: '/project/lab/kubeconfig', NO_PROXY: membersOf(plan, 'lb')[0]?.name },
     working_dir: '/project',
     volumes: ['.:/project'],
@@ -177,7 +177,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
   }
 }
 
-/** All services need the certificates. API servers start after the store, and therefore stop before it. */
+/** All services need the certificates. API servers start after etcd, and therefore stop before it. */
 function dependencies(plan: LabPlan, member: MemberPlan): Service {
   const stores = member.kind === 'apiserver' ? membersOf(plan, 'etcd') : [];
   return {

@@ -41,7 +41,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
   async start({ flags, env, log, clock, fatal }) {
     const refusal = await refusalOfEngine(env);
     if (refusal !== undefined) {
-      // A line of JSON alone would be lost in the output of Compose, which starts no other service after this failure.
+      // A JSON log line alone is easy to miss in the output of Compose, which starts no other service after this failure.
       process.stderr.write(`Error: ${refusal}. See docs/machines.md for alternatives.\n`);
       return fatal('the engine cannot run nodes');
     }

@@ -41,7 +41,7 @@ function project(name: string, { family, isRunning = true, day = 10 }: Made = {}
   }));
 }
 
-test("the plan has the names and the ports of the project's containers", () => {
+test("the plan has the names and ports of the project's containers", () => {
   const plan = planOfContainers(project('shop'));
   assert.ok(plan);
   assert.equal(plan.compose?.containers['node-2'], 'shop-node-2-1');
@@ -55,7 +55,7 @@ test('the plan has the addresses of the overlay that was used', () => {
     assert.equal(planOfContainers(project('shop', { family }))?.ipFamily ?? 'ipv4', family);
 });
 
-test('of several projects the one that runs counts, or else the newest', () => {
+test('prefers a running project, and otherwise the newest one', () => {
   const chosen = (...projects: ServiceContainer[][]) => planOfContainers(projects.flat())?.compose?.project;
   const stopped = project('new', { isRunning: false, day: 20 });
   assert.equal(chosen(stopped, project('old')), 'old');
@@ -63,7 +63,7 @@ test('of several projects the one that runs counts, or else the newest', () => {
   assert.equal(chosen(), undefined);
 });
 
-test("the Compose lab's folder does not become that of a lab which kubelab removes", async (t) => {
+test("does not store a state in the Compose lab's folder, so that kubelab never removes it", async (t) => {
   const clone = mkdtempSync(join(tmpdir(), 'kubelab-clone-'));
   t.after(() => rmSync(clone, { recursive: true }));
   mkdirSync(join(clone, 'lab'));

@@ -9,7 +9,7 @@ import { LabFolder } from '../folder/folder.ts';
 import { ComposeDriver } from './driver.ts';
 import { COMPOSE_LAB, composePlan } from './plan.ts';
 
-/** The part of the engine's description of a container that is read here. */
+/** The fields of `docker inspect` that are used here. */
 export interface ServiceContainer {
   readonly Name: string;
   readonly Created: string;
@@ -38,7 +38,7 @@ function findFolder(from: string): LabFolder | undefined {
   return dirname(from) === from ? undefined : findFolder(dirname(from));
 }
 
-/** The containers of all projects that Compose has made from this folder, under whichever of its paths. */
+/** The containers of all Compose projects that were started from this folder, including through symbolic links. */
 async function containersFrom(project: string): Promise<ServiceContainer[]> {
   const format = `{{.ID}} {{.Label "${COMPOSE_LABELS.folder}"}}`;
   const filter = `label=${COMPOSE_LABELS.oneOff}=False`;
@@ -51,8 +51,8 @@ async function containersFrom(project: string): Promise<ServiceContainer[]> {
 }
 
 /**
- * The plan of the lab as Compose has made it. Ports and overlays are read from the containers, because the variables and flags that chose
- * them were given to Compose alone. Of several projects the one that runs counts, or else the newest. Pure.
+ * Derives the plan from the containers that Compose has created. Ports and overlays are read from the containers, because only Compose saw
+ * the variables and flags that chose them. If there are several projects, a running one is preferred, then the newest. Pure.
  */
 export function planOfContainers(all: readonly ServiceContainer[]): LabPlan | undefined {
   const serviceOf = ({ Config }: ServiceContainer) => Config.Labels[COMPOSE_LABELS.service] ?? '';

@@ -8,7 +8,7 @@ export const COMPOSE_LAB = 'lab';
 /** Host ports of the Compose lab. They are fixed, because a Compose file cannot look for free ones. The API's port can be set. */
 const API_PORT = 6443;
 export const API_PORT_VARIABLE = `\${KUBELAB_PORT:-${API_PORT}}`;
-/** The port of the dashboard's page. */
+/** The dashboard's port. */
 const PAGE_PORT = 6480;
 export const PAGE_PORT_VARIABLE = `\${KUBELAB_DASHBOARD_PORT:-${PAGE_PORT}}`;
 /** The port of the lab's registry. Port 5000 is taken on every Mac. */
@@ -21,7 +21,7 @@ export const WEB_PORT_VARIABLE = `\${KUBELAB_WEB_PORT:-${WEB_PORTS.web}}`;
 export const WEB_TLS_PORT_VARIABLE = `\${KUBELAB_WEB_TLS_PORT:-${WEB_PORTS.webTls}}`;
 const FIRST_STORE_PORT = 12_379;
 
-/** All host ports of the Compose lab, with the variables that move them. */
+/** All host ports of the Compose lab, with the environment variables that override them. */
 export const COMPOSE_PORTS: readonly { readonly port: number; readonly variable?: string }[] = [
   ...[API_PORT_VARIABLE, PAGE_PORT_VARIABLE, REGISTRY_PORT_VARIABLE, WEB_PORT_VARIABLE, WEB_TLS_PORT_VARIABLE]
     .map((text) => text.slice(2, -1).split(':-'))

@@ -6,7 +6,7 @@ import { refusalInside } from './require-engine.ts';
 const ROOT = '         0          0 4294967295\n';
 const USER = '         0       1000          1\n         1     100000      65536\n';
 
-test('a container tells podman and a rootless engine from one that can run nodes', () => {
+test('detects podman and rootless engines from inside a container', () => {
   assert.equal(refusalInside({ hasContainerEnv: false, uidMap: ROOT }), undefined);
   assert.equal(refusalInside({ hasContainerEnv: false, uidMap: '' }), undefined);
   assert.match(

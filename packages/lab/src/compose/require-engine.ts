@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { ANY_ENGINE, PODMAN_REFUSED, USE_DOCKER, USE_ROOTFUL } from '../drivers/docker/core/engine.ts';
 
-/** What a container can tell of its engine without a socket. */
+/** What a container can find out about its engine without access to the socket. */
 interface Inside {
   /** podman puts this file into every container. */
   readonly hasContainerEnv: boolean;
@@ -10,7 +10,7 @@ interface Inside {
   readonly uidMap: string;
 }
 
-/** Why nodes cannot run in the engine of this container, with the way out. Pure. */
+/** Returns why this container's engine cannot run nodes, and how to fix that. Pure. */
 export function refusalInside({ hasContainerEnv, uidMap }: Inside): string | undefined {
   if (hasContainerEnv) return `${PODMAN_REFUSED}: ${USE_DOCKER}`;
   const isRootsOwn = uidMap.trim() === '' || /^\s*0\s+0\s/.test(uidMap);
@@ -18,7 +18,7 @@ export function refusalInside({ hasContainerEnv, uidMap }: Inside): string | und
   return `Compose is not supported on an engine that is rootless or remaps users: use "./kubelab up" if it is rootless, or ${USE_ROOTFUL}`;
 }
 
-/** The same for the container in which this process runs, unless the user wants to try any engine. */
+/** Checks the container that this process runs in, unless the user has turned the check off. */
 export async function refusalOfEngine(env: NodeJS.ProcessEnv): Promise<string | undefined> {
   if (env[ANY_ENGINE] === '1') return undefined;
   return refusalInside({

@@ -15,7 +15,7 @@ function allocator(): Allocator {
 }
 
 suite('the control plane as pods', () => {
-  test('members take turns on nodes of their own, which ordinary pods stay away from', () => {
+  test('spreads the members over dedicated nodes, which are tainted against ordinary pods', () => {
     const plan = planLab(request, allocator());
     const names = (node: string) => hostedBy(plan, node).map(({ name }) => name);
     assert.deepEqual(names('node-1'), ['etcd-1', 'apiserver-1', 'controller-manager-1', 'scheduler-1']);
@@ -36,7 +36,7 @@ suite('the control plane as pods', () => {
     assert.equal(second && manifestName(grown, second), 'kube-apiserver-2');
   });
 
-  test('their pod networks come from the end of the cluster’s range', () => {
+  test("takes the pod CIDRs of control-plane nodes from the end of the cluster's range", () => {
     assert.equal(fixedPodCidr('10.244.0.0/16', 1), '10.244.255.0/24');
     assert.equal(fixedPodCidr('172.16.0.0/20', 2), '172.16.14.0/24');
   });

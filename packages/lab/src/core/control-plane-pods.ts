@@ -18,7 +18,7 @@ export function hostedBy(plan: Pick<LabPlan, 'members'>, node: string): MemberPl
   return plan.members.filter(({ host }) => host === node);
 }
 
-/** The nodes that run the control plane. Empty if its members are processes. */
+/** The nodes that run the control plane. Empty unless it runs as static pods. */
 export function controlPlaneNodes(plan: Pick<LabPlan, 'members'>): Set<string> {
   return new Set(plan.members.flatMap(({ host }) => (host === undefined ? [] : [host])));
 }
@@ -34,7 +34,7 @@ export function hostOf(kind: MemberKind, index: number, controlPlaneCount: numbe
   return `node-${((index - 1) % controlPlaneCount) + 1}`;
 }
 
-/** Upstream's name of the component that a member is. */
+/** The upstream component name for this kind of member. */
 export function componentOf(kind: MemberKind): string {
   return COMPONENTS[kind] ?? kind;
 }
@@ -47,8 +47,8 @@ export function manifestName(plan: Pick<LabPlan, 'members'>, member: MemberPlan)
 }
 
 /**
- * The pod network of a control-plane node, whose engine starts before there is an API that could assign one. It is taken from the end of
- * the cluster's range, as other nodes get theirs from the beginning. Ranges that end within a /24 have none.
+ * The pod CIDR of a control-plane node, whose engine starts before an API server could assign one. It is taken from the end of the
+ * cluster's range, because other nodes get theirs from the beginning.
  */
 export function fixedPodCidr(clusterCidr: string, nodeIndex: number): string {
   const parts = splitList(clusterCidr).flatMap((cidr) => {
@@ -88,7 +88,7 @@ export function memberManifest(plan: LabPlan, member: MemberPlan, program: Membe
       hostNetwork: true,
       priority: 2_000_001_000,
       priorityClassName: 'system-node-critical',
-      // Members get time to shut down properly, in which the store hands over its leadership.
+      // This leaves etcd enough time to transfer its leadership when it shuts down.
       terminationGracePeriodSeconds: 15,
       containers: [
         {

@@ -18,7 +18,7 @@ const planOf = (ipFamily: LabRequest['ipFamily'], driver: LabRequest['driver'] =
   planLab({ ...SMALL_LAB, driver, ipFamily }, allocator);
 const paths = { config: '/c', data: '/d' };
 
-test('a lab of two families has both networks, and its nodes an address of each', () => {
+test('a dual-stack lab has networks of both families, and each node has an address in both', () => {
   const plan = planOf('dual');
   assert.equal(plan.clusterCidr, '10.244.0.0/16,fd00:10:244::/56');
   assert.equal(plan.dnsIp, '10.96.0.10,fd00:10:96::a');
@@ -35,7 +35,7 @@ test('a lab of two families has both networks, and its nodes an address of each'
   );
 });
 
-test('in an IPv6 lab nodes tell their IPv6 address, and the API is reached by both families', () => {
+test('nodes of an IPv6 lab report their IPv6 address, and the API server listens on both families', () => {
   const plan = planOf('ipv6');
   const [node] = membersOf(plan, 'node');
   const [apiserver] = membersOf(plan, 'apiserver');
@@ -46,7 +46,7 @@ test('in an IPv6 lab nodes tell their IPv6 address, and the API is reached by bo
   assert.ok(words.includes('--advertise-address=fd00:10:89:3::15'));
 });
 
-test('an IPv4 lab is as it was before there was a choice', () => {
+test('an IPv4 lab has no IPv6 settings', () => {
   const plan = planOf(undefined);
   assert.deepEqual(
     [plan.ipFamily, plan.clusterCidr, plan.serviceCidr],
@@ -54,7 +54,7 @@ test('an IPv4 lab is as it was before there was a choice', () => {
   );
 });
 
-test('networks that do not fit the family are refused with an example', () => {
+test('rejects networks that do not match the IP family, and gives an example', () => {
   const wrong: [Parameters<typeof labNetworks>[0], string][] = [
     ['ipv4', 'fd00::/56'],
     ['dual', '10.1.0.0/16'],
@@ -68,7 +68,7 @@ test('networks that do not fit the family are refused with an example', () => {
   assert.equal(networks.clusterCidr, '10.1.0.0/16,fd01::/48');
 });
 
-test('a container finds its addresses itself, those of the cluster for its Node and all of them to listen on', () => {
+test("a container detects its own addresses, reports those of the cluster's families, and listens on all", () => {
   const plan = planOf('dual', 'docker');
   const [node] = membersOf(plan, 'node');
   const [manager] = membersOf(plan, 'controller-manager');

@@ -1,4 +1,4 @@
-/** The address families of a lab's pods, Services and nodes. Members speak to each other by IPv4 in every lab. Pure. */
+/** The IP families of a lab's pods, Services and nodes. Members always connect to each other over IPv4. Pure. */
 import { UsageError } from '@kubelab/component-base';
 import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { addressAt, type IpFamily, ipFamilyOf, parseNetwork, splitList } from '@kubelab/component-base/ip';
@@ -14,7 +14,7 @@ const FAMILIES: Readonly<Record<LabIpFamily, readonly IpFamily[]>> = {
   dual: ['IPv4', 'IPv6'],
 };
 
-/** A node has a /64 of pods. */
+/** Each node gets a /64 for its pods. */
 const IPV6_POD_BITS_MAX = 64;
 
 export interface LabNetworks {
@@ -22,7 +22,7 @@ export interface LabNetworks {
   readonly serviceCidr: string;
 }
 
-/** The networks of a new lab, with a comma between those of two families. Throws usage errors. */
+/** The networks of a new lab. For dual-stack, each is a comma-separated pair. Throws usage errors. */
 export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined): LabNetworks {
   const pods = subnets('podSubnet', network?.podSubnet, family, DEFAULT_POD_CIDRS);
   const services = subnets('serviceSubnet', network?.serviceSubnet, family, DEFAULT_SERVICE_CIDRS);
@@ -32,7 +32,7 @@ export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined
   return { clusterCidr: pods.join(','), serviceCidr: services.join(',') };
 }
 
-/** These have room for 1,024 nodes, and the default ones for 256. */
+/** These ranges have room for 1,024 nodes, while the default ones have room for 256. */
 const WIDE_POD_CIDRS: Readonly<Record<string, string>> = {
   [DEFAULT_POD_CIDRS.IPv4]: '10.244.0.0/14',
   [DEFAULT_POD_CIDRS.IPv6]: 'fd00:10:244::/54',
@@ -71,7 +71,7 @@ export function memberIpv6(plan: Pick<LabPlan, 'memberCidr'>, address: string): 
 }
 
 export function memberCidrIpv6({ memberCidr }: Pick<LabPlan, 'memberCidr'>): string {
-  // The subnet's number is written as in the IPv4 network, so that people recognize it.
+  // The subnet's number is written as in the IPv4 network, so that users recognize it.
   return `fd00:10:89:${memberCidr.split('.')[2]}::/64`;
 }
 
@@ -88,7 +88,7 @@ export function memberAddresses(plan: LabPlan, { address }: MemberPlan): string[
   return hasIpv6(plan) ? [address, memberIpv6(plan, address)] : [address];
 }
 
-/** Which of a node's own addresses the Node object has, and on which ones its servers listen. Pure. */
+/** Chooses the addresses that a node reports in its Node object, and those that its servers listen on. Pure. */
 export function ownNodeAddresses(
   interfaces: Readonly<Record<string, readonly InterfaceAddress[] | undefined>>,
   clusterCidr: string,

@@ -21,13 +21,13 @@ const joined: JoinedLab = {
 };
 
 suite('a node that joins', () => {
-  test('tokens have kubeadm’s form', () => {
+  test("tokens have kubeadm's format", () => {
     assert.deepEqual(parseToken('abcdef.0123456789abcdef'), { id: 'abcdef', secret: '0123456789abcdef' });
     for (const text of ['', 'abcdef', 'ABCDEF.0123456789abcdef', 'abcdef.0123456789abcdef '])
       assert.equal(parseToken(text), undefined, text);
   });
 
-  test('it gets the first name and the last address that nobody has', () => {
+  test('gets the first free name and the last free address', () => {
     assert.equal(freeNodeName(new Set(['node-1', 'joined-1', 'joined-3'])), 'joined-2');
     const taken = new Set(['10.89.7.101', '10.89.7.200']);
     assert.deepEqual(freeNodeAddress('10.89.7.0/24', taken), { address: '10.89.7.199', index: 99 });
@@ -35,7 +35,7 @@ suite('a node that joins', () => {
     assert.equal(freeNodeAddress('10.89.7.0/24', all), undefined);
   });
 
-  test('only sound links are made to other machines', () => {
+  test('ignores invalid links to other machines', () => {
     const link = { address: '10.89.7.200', machine: '192.0.2.7', vni: 77 };
     const others = [{ ...link, vni: 0 }, { ...link, vni: 2 ** 24 }, { ...link, machine: '-V' }, null, 7];
     const texts = [link, ...others].map((each) => JSON.stringify(each));
@@ -44,7 +44,7 @@ suite('a node that joins', () => {
     assert.deepEqual(parseLinks(undefined), []);
   });
 
-  test('it starts with the lab’s API, images and size, and with the token instead of certificates', () => {
+  test("starts with the lab's API, image server and node size, and with a token instead of certificates", () => {
     const node = { name: 'joined-1', folderName: 'here', driver: 'netns' } as const;
     const plan = planJoined(joined, node, { address: '10.89.7.200', index: 100, kubeletPort: 10_250 });
     const [member] = plan.members;

@@ -23,13 +23,13 @@ export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
   };
 }
 
-/** The lab's end of the way to a node on another machine. */
+/** A VXLAN link from the lab to a node on another machine. */
 export interface NodeLink {
   /** The node's address in the members' network. */
   readonly address: string;
   /** The address of the node's machine. */
   readonly machine: string;
-  /** The number of their VXLAN. */
+  /** The VXLAN network identifier. */
   readonly vni: number;
 }
 
@@ -37,7 +37,7 @@ export interface NodeLink {
 export const JOIN_LINKS = 'kubelab-links';
 export const VNI_MAX = 2 ** 24 - 1;
 
-/** Entries that are no links are left out: anybody with a token can write there. */
+/** Invalid entries are skipped, because anyone with a bootstrap token can write to the ConfigMap. */
 export function parseLinks(data: Readonly<Record<string, string>> = {}): NodeLink[] {
   return Object.values(data).flatMap((text) => {
     const { address, machine, vni } = attempt(() => JSON.parse(text) as Partial<NodeLink> | null) ?? {};
@@ -73,7 +73,7 @@ export function parseToken(text: string): BootstrapToken | undefined {
   return id === undefined || secret === undefined ? undefined : { id, secret };
 }
 
-/** The greatest last byte of a node's address. Joined nodes count down from it, the lab's own nodes count up. */
+/** The range of the last byte of a node's address. Joined nodes are numbered from the top, and the lab's own nodes from the bottom. */
 const ADDRESS_MAX = 200;
 const ADDRESS_MIN = 101;
 

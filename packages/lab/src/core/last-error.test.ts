@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { lastError } from './last-error.ts';
 
-suite('why a member ended', () => {
+suite("finding the last error in a member's log", () => {
   const cases: readonly (readonly [string, readonly string[], string])[] = [
     [
       'the last error, with its cause',
@@ -14,15 +14,15 @@ suite('why a member ended', () => {
       'start failed: listen EADDRINUSE: 127.0.0.1:6443',
     ],
     ['an error without a cause', ['{"level":"error","msg":"lease lost"}'], 'lease lost'],
-    ['what is not JSON, when there is no error', ['node: bad option: --x', ''], 'node: bad option: --x'],
+    ['the last plain line, if there is no error', ['node: bad option: --x', ''], 'node: bad option: --x'],
     [
-      'wrong flags, rather than where help is',
+      'the flag error, not the hint that follows it',
       ['Error: unknown flag: --lisen', "See 'kubelab lb --help' for usage."],
       'Error: unknown flag: --lisen',
     ],
     ['nothing at all', [], 'no output'],
     [
-      'a module that is missing, as Node says it',
+      'Node's error for a missing module',
       [
         "Error [ERR_MODULE_NOT_FOUND]: Cannot find package 'x'",
         '    at packageResolve',

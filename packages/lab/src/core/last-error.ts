@@ -13,12 +13,12 @@ export function lastError(lines: readonly string[]): string {
     if (parsed?.level !== 'error' && parsed?.level !== 'fatal') continue;
     return sentenceOf(parsed, line);
   }
-  // Until it has a logger, a process prints errors as a command does.
+  // Before its logger exists, a process prints errors as plain text.
   const plain = said.findLast((line) => /^(\w*Error|error)( \[\w+\])?: /.test(line)) ?? said.at(-1);
   return plain?.trim() ?? 'no output';
 }
 
-/** A line of a member's log as its level and its sentence, without the other fields. */
+/** Formats a log line as its level and message, without the other fields. */
 export function readableLine(line: string): string {
   const parsed = parseLine(line);
   return parsed?.msg === undefined ? line.trimEnd() : `${parsed.level}: ${sentenceOf(parsed, line)}`;

@@ -10,7 +10,7 @@ import { clocksOf, clocksOfLab } from './timings.ts';
 const hollow = (nodes: number) => testPlan({ driver: 'hollow', nodes });
 
 suite('many nodes', () => {
-  test('PLAN-1 a lab that grows keeps its processes, and its new nodes share others', () => {
+  test('PLAN-1 existing nodes keep their processes when a lab grows, and new nodes share new ones', () => {
     const grown = extendPlan(hollow(5), { ...SMALL_LAB, driver: 'hollow', nodes: 300 }, testAllocator());
     for (const plan of [grown, relocatePlan(grown, 'restored', testAllocator())]) {
       const groups = Map.groupBy(membersOf(plan, 'node'), ({ process }) => process);
@@ -26,14 +26,14 @@ suite('many nodes', () => {
     assert.ok(testPlan({ nodes: 6 }).members.every(({ process }) => process === undefined));
   });
 
-  test("default pod networks are widened for more than 100 nodes, and a user's own stay", () => {
+  test('widens the default pod CIDR for more than 100 nodes, but not one that the user has set', () => {
     assert.equal(hollow(100).clusterCidr, '10.244.0.0/16');
     const large = { driver: 'hollow', nodes: 101 } as const;
     assert.equal(testPlan({ ...large, ipFamily: 'dual' }).clusterCidr, '10.244.0.0/14,fd00:10:244::/54');
     assert.equal(testPlan({ ...large, network: { podSubnet: '10.0.0.0/12' } }).clusterCidr, '10.0.0.0/12');
   });
 
-  test('the nodes of a large new lab have a pod network each, and later ones wait for theirs', () => {
+  test('gives the nodes of a large new lab fixed pod CIDRs, but not nodes that are added later', () => {
     const request = { ...SMALL_LAB, driver: 'hollow', ipFamily: 'dual' } as const;
     const plan = extendPlan(
       testPlan({ ...request, nodes: 999 }),
@@ -56,7 +56,7 @@ suite('many nodes', () => {
     assert.deepEqual(clocksOfLab({ ...hollow(1000), timings: 'kubernetes' }), clocksOf('kubernetes'));
   });
 
-  test('a range names its ends and the members between them', () => {
+  test('a range includes its ends and the members between them', () => {
     const plan = { members: hollow(5).members.filter(({ name }) => name !== 'node-3') };
     for (const word of ['node-2..5', 'node-5..2', 'node-2..node-5'])
       assert.deepEqual(namesOf(plan, word), ['node-2', 'node-4', 'node-5']);
@@ -64,7 +64,7 @@ suite('many nodes', () => {
     assert.deepEqual(namesOf(plan, 'node-1..'), ['node-1..']);
   });
 
-  test('a list of many names stays short', () => {
+  test('abbreviates a long list of names', () => {
     const nodes = (...indexes: number[]) => indexes.map((index) => `node-${index}`);
     assert.deepEqual(asRanges(['lb-1', ...nodes(2, 3, 9, 10, 11)]), [
       'lb-1',

@@ -37,8 +37,8 @@ const ADDONS = [
 ];
 
 /**
- * The words after `kubelab` that start a member, with upstream's flags. They are the same for every driver. For a member that is
- * upstream's, the first word is the path of its program. Pure.
+ * Returns the arguments of `kubelab` that start a member. They use upstream's flags and are the same for every driver. If the member runs
+ * an upstream program, the first element is that program's path. Pure.
  */
 export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
   const words = ownCommand(plan, member, paths);
@@ -72,7 +72,7 @@ function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): stri
   }
 }
 
-/** The addresses of the API servers, in an order that spreads the members over them. Only kubelab's have a gRPC port. */
+/** The URLs of the API servers, separated by commas. */
 export function masters(plan: LabPlan): string {
   const { remote, hasGrpcApi } = describeLab(plan);
   if (remote !== undefined) return remote.server;
@@ -153,7 +153,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
   });
 }
 
-/** Members that were planned before they had a port for metrics go on without one. */
+/** Members that an earlier version planned have no metrics port. */
 function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string, string | undefined>> {
   const port = member.ports.metrics;
   if (port === undefined) return {};
@@ -170,7 +170,7 @@ function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): st
   if (!publishesPorts) {
     const port = member.published.rest;
     const address = plan.listen?.address;
-    // One listener on all addresses leaves no room for others on its port.
+    // A listener on all addresses conflicts with any other listener on the same port.
     if (address === '0.0.0.0') for (const each of listen) if (each.endsWith(`:${port}`)) listen.delete(each);
     if (address !== '0.0.0.0') listen.add(fromHost(plan, member, 'rest'));
     if (address !== undefined) listen.add(`${address}:${port}`);
@@ -212,7 +212,7 @@ function nodePortForwards(plan: LabPlan): string[] {
 
 /** The flags of a member that takes part in an election, followed by its `own`. */
 function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own: FlagValues): string[] {
-  // Nobody takes over from a member that is the only one of its kind. On a busy machine it would give up its work for nothing.
+  // A single replica has no standby to take over, so with short timeouts it would needlessly lose its Lease on a busy machine.
   const isAlone = membersOf(plan, member.kind).length === 1;
   const { leaderElection } = isAlone ? clocksOf('kubernetes') : clocksOfLab(plan);
   return flagList({
@@ -227,7 +227,7 @@ function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own:
   });
 }
 
-/** Members that were planned before there was a port for health and metrics keep running without one. */
+/** Members that an earlier version planned have no port for health checks and metrics. */
 function servingPort(member: MemberPlan) {
   return { 'bind-address': listenHost(member), 'secure-port': member.ports.https ?? 0 };
 }
@@ -260,7 +260,7 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
     kubeconfig: `${paths.config}/controller-manager.conf`,
     master: masters(plan),
     ...servingPort(member),
-    // The lease is that of upstream's controller manager.
+    // Upstream's controller manager holds the Lease.
     'leader-elect': false,
     controllers: ADDONS.join(','),
     'bind-volumes': false,
@@ -280,7 +280,7 @@ function addonSettings(plan: LabPlan) {
     // Containers get their IPv4 network from the engine. In other labs the end of the members' network is free for load balancers.
     'load-balancer-range': balancerRanges(plan),
     'gateway-api': hasPodNetwork ? true : undefined,
-    // Upstream's API server gives the controllers' rights to their service accounts alone.
+    // Upstream's API server grants the controllers' permissions only to their service accounts.
     'use-service-account-credentials': hasBuiltInRoles ? undefined : true,
   };
 }
@@ -292,7 +292,7 @@ function balancerRanges(plan: LabPlan): string {
   return ranges.join(',');
 }
 
-/** Pairs such as `6080:6043`: the machine's ports that lead to ports 80 and 443 of the nodes. */
+/** The host ports that are forwarded to ports 80 and 443 of the nodes, such as `6080:6043`. */
 function publishedWebPorts(plan: LabPlan): string | undefined {
   const { web, webTls } = membersOf(plan, 'lb')[0]?.published ?? {};
   return web === undefined || webTls === undefined ? undefined : `${web}:${webTls}`;
@@ -323,7 +323,7 @@ function imagesFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
   });
 }
 
-/** Engines give the machine an address in a lab's IPv4 network, and need not in its IPv6 one. */
+/** Only IPv4 networks are routed, because the engine does not always give the host an address in the lab's IPv6 network. */
 function hostRoutes({ clusterCidr, serviceCidr }: LabPlan): string | undefined {
   const networks = [clusterCidr, serviceCidr].flatMap(splitList);
   return networks.filter((cidr) => ipFamilyOf(cidr) === 'IPv4').join(',') || undefined;
@@ -340,7 +340,7 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
   const clocks = clocksOfLab(plan);
   const { runtime, remote } = describeLab(plan);
   const images = membersOf(plan, 'images')[0];
-  // Steps and events would be two thirds of the writes for a pod.
+  // In a large lab, intermediate pod statuses and their events would be two thirds of the writes for a pod.
   const terse = membersOf(plan, 'node').length > NODES_MAX ? { 'hollow-progress': false } : {};
   const args = Object.entries({ ...terse, ...member.node?.kubeletExtraArgs });
   const flags = flagList({
@@ -378,7 +378,7 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
 
 const gates = ({ featureGates }: LabPlan) => ({ 'feature-gates': featureGates?.join(',') });
 
-/** All addresses of a member, with a comma between them. */
+/** All addresses of a member, separated by commas. */
 function addressesOf(plan: LabPlan, member: MemberPlan): string {
   // A container listens on all addresses of both families.
   return memberAddresses(plan, member).join(',') || (hasIpv6(plan) ? '::' : listenHost(member));
@@ -418,10 +418,7 @@ function restServers(plan: LabPlan): string {
     .join(',');
 }
 
-/**
- * The URL of the service that operates on members. In a lab of containers it is the image server, which has access to the engine's socket.
- * In other labs it is the supervisor.
- */
+/** The URL of the control service. It runs in the supervisor, or in the image server if the lab has no supervisor. */
 function controlUrl(plan: LabPlan, member: MemberPlan | undefined): string | undefined {
   if (describeLab(plan).hasSupervisor)
     return member === undefined ? undefined : `https://127.0.0.1:${member.ports.control}`;
@@ -429,7 +426,7 @@ function controlUrl(plan: LabPlan, member: MemberPlan | undefined): string | und
   return images === undefined ? undefined : `https://${inside(images, 'https')}`;
 }
 
-/** The URL of the page for a browser on this machine. */
+/** The dashboard's URL for a browser on this machine. */
 export function pageUrl(plan: LabPlan, member: MemberPlan): string {
   return `http://${fromHost(plan, member, 'http')}`;
 }

@@ -1,7 +1,7 @@
-/** Many members in one word: `node-1..100` stands for `node-1` to `node-100`. Pure. */
+/** Ranges of member names: `node-1..100` means `node-1` to `node-100`. Pure. */
 import type { LabPlan } from './plan.ts';
 
-/** The names that a word stands for. Both ends of a range are among them, whether the plan has them or not, and no others that it lacks. */
+/** Expands a name or a range. Both ends of a range are always returned, but the names between them only if they are in the plan. */
 export function namesOf(plan: Pick<LabPlan, 'members'>, word: string): string[] {
   const [, kind, from, to] = /^(.+)-(\d+)\.\.(?:\1-)?(\d+)$/.exec(word) ?? [];
   if (kind === undefined) return [word];
@@ -12,7 +12,7 @@ export function namesOf(plan: Pick<LabPlan, 'members'>, word: string): string[] 
   return [...new Set([`${kind}-${first}`, ...between.map(({ name }) => name), `${kind}-${last}`])];
 }
 
-/** The names in their order, with a range for each run of three or more. */
+/** Replaces each run of three or more consecutive names with a range. */
 export function asRanges(names: readonly string[]): string[] {
   const runs: string[][] = [];
   for (const name of names) {
@@ -26,7 +26,7 @@ export function asRanges(names: readonly string[]): string[] {
 
 const WORDS_MAX = 12;
 
-/** The names for a line of text, which stays short however many they are. */
+/** Formats names for a message, and abbreviates long lists. */
 export function listNames(names: readonly string[]): string {
   if (names.length <= WORDS_MAX) return names.join(', ');
   const words = asRanges(names);

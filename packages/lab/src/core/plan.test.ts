@@ -34,7 +34,7 @@ function member(plan: LabPlan, name: string) {
 }
 
 suite('lab plan', () => {
-  test('only what replaces a member of the same kind can start later; every store has a vote', () => {
+  test('only spare replicas start later, and all etcd members start at once', () => {
     const plan = planLab(request, allocator());
     const { needed, standby } = withoutStandby(plan.members);
     const names = standby.map(({ name }) => name).toSorted();
@@ -48,7 +48,7 @@ suite('lab plan', () => {
     );
   });
 
-  test('flags of the kubelet reach each new node, and its own take precedence', () => {
+  test("kubelet flags apply to each new node, and a node's own flags take precedence", () => {
     const kubeletExtraArgs = { 'max-pods': '20', 'system-reserved': 'cpu=1,memory=1Gi' };
     const nodeSettings = [{ kubeletExtraArgs: { 'max-pods': '5' } }];
     const first = planLab({ ...request, nodes: 1 }, allocator());
@@ -64,7 +64,7 @@ suite('lab plan', () => {
     assert.deepEqual(argsOf(more, 'node-1'), ['--kubelet-arg=max-pods=5', reserved]);
   });
 
-  test('the default lab has 3 stores, 2 of each control-plane part, a balancer, an image server and 3 nodes', () => {
+  test('the default lab has 3 etcd members, 2 replicas of other control plane components, a load balancer, an image server and 3 nodes', () => {
     const plan = planLab(request, allocator());
     assert.deepEqual(
       plan.members.map(({ name }) => name),
@@ -88,7 +88,7 @@ suite('lab plan', () => {
     );
   });
 
-  test('addresses and ports are unique within a lab, whatever the driver', () => {
+  test('addresses and ports are unique within a lab for every driver', () => {
     for (const driver of ['netns', 'hollow', 'docker'] as const) {
       const plan = planLab({ ...request, driver, nodes: 50 }, allocator());
       const places = plan.members.flatMap((each) =>
@@ -98,7 +98,7 @@ suite('lab plan', () => {
     }
   });
 
-  test('PLAN-1 asking for more nodes adds them and changes nothing that was there', () => {
+  test('PLAN-1 adding nodes does not change existing members', () => {
     const plan = planLab(request, allocator());
     const more = extendPlan(plan, { ...request, nodes: 5, etcd: 5 }, allocator());
     assert.deepEqual(more.members.slice(0, plan.members.length), plan.members);
@@ -107,14 +107,14 @@ suite('lab plan', () => {
     assert.deepEqual(extendPlan(more, { ...request, nodes: 1 }, allocator()), more);
   });
 
-  test('members of the docker driver are found by name, and the host by published ports only', () => {
+  test("with the docker driver, members use each other's names and the host uses published ports", () => {
     const plan = planLab({ ...request, driver: 'docker' }, allocator());
     assert.equal(inside(member(plan, 'etcd-2'), 'client'), 'etcd-2:2379');
     assert.match(fromHost(plan, member(plan, 'etcd-2'), 'client'), /^127\.0\.0\.1:4\d{4}$/);
     assert.throws(() => fromHost(plan, member(plan, 'apiserver-1'), 'rest'), /not published/);
   });
 
-  test('a store member is started with every peer of its cluster', () => {
+  test('an etcd member is started with all of its peers', () => {
     const plan = planLab(request, allocator());
     const words = memberCommand(plan, member(plan, 'etcd-1'), { config: '/c', data: '/d' });
     assert.equal(words[0], 'etcd-lite');
@@ -134,7 +134,7 @@ suite('lab plan', () => {
     );
   });
 
-  test("with kubernetes timings members get upstream's clocks", () => {
+  test("--timings=kubernetes gives members upstream's timeouts", () => {
     const plan = planLab({ ...request, timings: 'kubernetes' }, allocator());
     const words = (name: string) => memberCommand(plan, member(plan, name), { config: '/c', data: '/d' });
     const manager = words('controller-manager-1');
@@ -152,7 +152,7 @@ suite('lab plan', () => {
     assert.ok(words('node-1').includes('--node-lease-duration-seconds=40'));
   });
 
-  test('only leaders with a rival give up their lease after a few seconds', () => {
+  test('only components with a standby replica use short leader election timeouts', () => {
     const deadlines = (apiservers: number) => {
       const plan = planLab({ ...request, apiservers }, allocator());
       const words = memberCommand(plan, member(plan, 'controller-manager-1'), { config: '/c', data: '/d' });

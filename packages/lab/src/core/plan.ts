@@ -1,4 +1,4 @@
-/** A lab's plan: its members and the address of each. It is kept in the lab's state. `planning.ts` makes it. Pure. */
+/** A lab's plan lists its members and their addresses. `planning.ts` creates it, and it is stored in the lab's folder. Pure. */
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { KubeProxyOptions } from './kube-proxy-options.ts';
 import type {
@@ -19,7 +19,7 @@ export type MemberKind =
   | 'lb'
   | 'scheduler'
   | 'controller-manager'
-  /** Beside upstream's controller manager: the controllers that only kubelab has. */
+  /** Runs the controllers that only kubelab has, if the lab uses upstream's controller manager. */
   | 'addons'
   | 'images'
   | 'node'
@@ -43,21 +43,21 @@ export const MEMBER_KINDS: readonly MemberKind[] = [
 export interface LabOptions extends KubeProxyOptions {
   /** The loopback port of the proxy that has the administrator's identity, if one was requested. */
   readonly insecurePort?: number | undefined;
-  /** Where the API is reached besides loopback; absent: nowhere. */
+  /** An address other than loopback on which the API is served. */
   readonly listen?: ApiListener | undefined;
   readonly registries?: RegistrySettings | undefined;
   /** `Name=true`, for all members; `group/version=true`, for the API servers. */
   readonly featureGates?: readonly string[] | undefined;
   readonly runtimeConfig?: readonly string[] | undefined;
-  /** The size of the logs that each node keeps of removed pods. The default is 100Mi. */
+  /** How much log data of deleted pods each node keeps. The default is 100Mi. */
   readonly keptLogs?: string | undefined;
-  /** How long the store keeps past revisions for the dashboard's time bar. The default is 30 minutes. */
+  /** How long etcd keeps past revisions for the dashboard's time bar. The default is 30 minutes. */
   readonly historyMs?: number | undefined;
 }
 
 export interface LabPlan extends PartChoices, LabOptions {
   readonly name: string;
-  /** The lab's name in everything that labs of all homes share, if another lab of this machine has its own name there. */
+  /** Replaces `name` in the names of containers and namespaces, if a lab in another home folder already uses that name. */
   readonly nameOnMachine?: string | undefined;
   /** The cluster's name, if the lab was created by `kubelab kind`. That command only sees such labs. */
   readonly kindCluster?: string | undefined;
@@ -69,7 +69,7 @@ export interface LabPlan extends PartChoices, LabOptions {
   readonly timings: Timings;
   /** The members' network, `10.89.N.0/24`. Not used by `hollow`. */
   readonly memberCidr: string;
-  /** Absent: ipv4. With two families the fields below have both, with a comma between them. */
+  /** The default is ipv4. In a dual-stack lab, the next three fields hold comma-separated pairs. */
   readonly ipFamily?: LabIpFamily | undefined;
   readonly clusterCidr: string;
   readonly serviceCidr: string;
@@ -78,7 +78,7 @@ export interface LabPlan extends PartChoices, LabOptions {
   /** The size of each node, as Kubernetes quantities. */
   readonly nodeCpu: string;
   readonly nodeMemory: string;
-  /** Absent means docker, as in labs that were planned before there was a choice. */
+  /** The default is docker, which is what the labs of earlier versions use. */
   readonly runtime?: NodeRuntime | undefined;
   /** Present if the user installs the CNI plugin. */
   readonly cni?: 'none' | undefined;
@@ -93,15 +93,15 @@ export interface LabPlan extends PartChoices, LabOptions {
 export interface ComposeProject {
   readonly project: string;
   readonly network: string;
-  /** By member. */
+  /** The container name of each member. */
   readonly containers: Readonly<Record<string, string>>;
 }
 
-/** An address of this machine on which the balancer takes connections to the API, from other machines too. */
+/** An address on which the load balancer accepts API connections, including from other machines. */
 export interface ApiListener {
-  /** `0.0.0.0` is all of them. */
+  /** `0.0.0.0` means all addresses. */
   readonly address: string;
-  /** The addresses by which others reach it: certificates name them, and commands the first. */
+  /** The addresses that clients use. Certificates include all of them, and commands print the first. */
   readonly names: readonly string[];
 }
 
@@ -120,9 +120,9 @@ export interface MemberPlan {
   readonly host?: string | undefined;
   /** The name of the process that the member shares with others. Absent if it has its own. */
   readonly process?: string | undefined;
-  /** True if the node registers with the pod network that its number gives, and does not wait for one. */
+  /** True if the node registers with a pod CIDR derived from its index, instead of waiting for one to be assigned. */
   readonly hasFixedPodCidr?: boolean | undefined;
-  /** Ports that the lab's registry had before it was restored. The names of images keep them. */
+  /** The ports that the lab's registry had before the lab was restored. Existing image names still contain them. */
   readonly formerRegistryPorts?: readonly number[] | undefined;
   /** Additional settings of a node. */
   readonly node?: NodeSettings | undefined;
@@ -162,14 +162,14 @@ export interface JoinInfo extends NodeEnvironment {
 export interface JoinedLab extends JoinInfo {
   /** The URL of the lab's API as the node reaches it, `https://host:port`. */
   readonly server: string;
-  /** For a node with containers on another machine than the lab: its way into the lab's network. */
+  /** The VXLAN link to the lab's network, for a node with containers on another machine. */
   readonly link?: { readonly vni: number; readonly remote: string } | undefined;
 }
 
 /** The names of the nodes in a lab for lessons, which are those that Killercoda's scenarios expect. */
 export const LESSON_NODES = ['controlplane', 'node01'] as const;
 
-/** The greatest number of nodes: the members share one /24, and each node has a /24 for its pods. */
+/** The maximum number of nodes. The members share one /24, and each node has a /24 for its pods. */
 export const NODES_MAX = 100;
 /** Hollow nodes need no addresses, and share processes. */
 export const HOLLOW_NODES_MAX = 1000;
@@ -211,7 +211,7 @@ export function inside(member: MemberPlan, port: string): string {
   return `${member.address ?? member.name}:${member.ports[port]}`;
 }
 
-/** `host:port` of the API for people and for nodes that join: on another address than loopback where the lab has one. */
+/** The API's `host:port` for users and joining nodes. It prefers the `--listen` address to loopback. */
 export function apiAddress(plan: LabPlan): string {
   const own = fromHost(plan, balancerOf(plan), 'rest');
   const [name] = plan.listen?.names ?? [];

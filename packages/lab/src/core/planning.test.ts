@@ -24,13 +24,13 @@ const withRegistryAt = (port: number): Allocator => ({
 });
 const namesOf = (plan: LabPlan) => registryForward(membersOf(plan, 'images')[0])?.split('=')[0];
 
-test('nodes of a restored lab know its registry under every port that it had', () => {
+test('nodes of a restored lab reach its registry on all of its former ports', () => {
   const moved = relocatePlan(planLab(request, withRegistryAt(5000)), 'copy', withRegistryAt(6000));
   assert.equal(namesOf(moved), '127.0.0.1:6000,127.0.0.1:5000');
   assert.equal(namesOf(relocatePlan(moved, 'again', withRegistryAt(5000))), '127.0.0.1:5000,127.0.0.1:6000');
 });
 
-test('nodes of a restored lab keep their names, and it is no longer a cluster of kind', () => {
+test('nodes of a restored lab keep their names, and the lab is no longer a kind cluster', () => {
   const named = { ...request, nodes: 2, kindCluster: 'dev', nodeSettings: [{ name: 'dev-control-plane' }] };
   const moved = relocatePlan(planLab(named, withRegistryAt(5000)), 'copy', withRegistryAt(6000));
   assert.deepEqual(

@@ -1,4 +1,4 @@
-/** Makes a lab's plan. It is made once, and only ever extended. Free ports and subnets are passed in. Pure. */
+/** Creates and extends a lab's plan. Free ports and subnets are passed in. Pure. */
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { splitList } from '@kubelab/component-base/ip';
 import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
@@ -46,7 +46,7 @@ export interface LabRequest extends LabOptions {
   readonly apiPort?: number | undefined;
   /** The settings of `node-1`, `node-2` and so on. The list may be shorter than the number of nodes. */
   readonly nodeSettings?: readonly NodeSettings[] | undefined;
-  /** For every node that is added. */
+  /** Applies to every node that is added. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
   readonly network?: LabNetwork | undefined;
   readonly ipFamily?: LabIpFamily | undefined;
@@ -62,7 +62,7 @@ export interface Allocator {
   port(): number;
   /** A free port for the API: the usual one, if it is free. */
   apiPort(): number;
-  /** A free port for the dashboard's page. */
+  /** A free port for the dashboard. */
   pagePort(): number;
   /** A free port for the lab's registry. Without this method the lab has no registry. */
   registryPort?(): number;
@@ -123,9 +123,9 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
 }
 
 /**
- * Extends the plan by the members that the request asks for.
- * PLAN-1: an existing member keeps its name, address and ports. The store's member set never changes here, because Raft has to agree to
- * that.
+ * Adds the members that the request asks for.
+ * PLAN-1: an existing member keeps its name, address and ports. etcd's membership never changes here, because that needs a Raft
+ * configuration change.
  */
 export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocator): LabPlan {
   const isNew = plan.members.length === 0;
@@ -143,7 +143,7 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     node: hosts + request.nodes,
     dashboard: 1,
   };
-  // A node that is Ready when it registers needs half the writes. Only in a new lab are all networks known to be free.
+  // With a fixed pod CIDR a node is Ready when it registers, which halves its writes. Only a new lab is sure to have all CIDRs free.
   const fixesPodCidrs = isNew && request.nodes > NODES_MAX && request.network === undefined;
   const added = MEMBER_KINDS.flatMap((kind) => {
     const have = countOf(plan, kind);
@@ -236,7 +236,7 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
   }
 }
 
-/** The ports of the machine that lead to a member in a lab with real nodes. */
+/** The host ports that are forwarded to a member, in a lab with real nodes. */
 function publishedPorts(kind: MemberKind, allocate: Allocator): Record<string, number> {
   if (kind === 'lb') return { rest: allocate.apiPort(), ...allocate.webPorts() };
   // The image server is also the lab's registry, as `localhost:PORT` on the machine and on every node.
@@ -244,9 +244,7 @@ function publishedPorts(kind: MemberKind, allocate: Allocator): Record<string, n
   return {};
 }
 
-/**
- * The dashboard as a process of this machine that serves its page on loopback. The lab's supervisor listens on the port `control` for it.
- */
+/** Plans the dashboard as a local process on loopback. The supervisor serves the control service on the port `control`. */
 function planLocalDashboard(plan: LabPlan, name: string, allocate: Allocator): MemberPlan {
   const ports = { http: allocate.pagePort(), control: allocate.port(), metrics: allocate.port() };
   const address = plan.driver === 'hollow' ? '127.0.0.1' : hostAddress(plan, ADDRESS_BASE.dashboard + 1);
@@ -259,7 +257,7 @@ function countOf(plan: LabPlan, kind: MemberKind): number {
 
 /** The same lab under another name and with free ports of this machine. Members keep their names and settings. Pure. */
 export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {
-  // A plan from a file does not choose programs of this machine, or a store outside the lab.
+  // A plan from a backup file must not select programs on this machine, or an external etcd.
   const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
   // `kubelab kind` must not delete a lab that it did not create.
   const { kindCluster: _cluster, ...own } = kept;
@@ -282,7 +280,7 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   return { ...moved, members: plan.members.map(move) };
 }
 
-/** The resources that the lab needs on this machine: the same number of ports as before, and ports of nodes that were chosen by number. */
+/** The request that reserves resources for this plan: as many ports as before, and the node ports that were given explicitly. */
 export function requestOf(plan: LabPlan, name: string): LabRequest {
   const count = (kind: 'node' | 'etcd' | 'apiserver') => membersOf(plan, kind).length;
   return {

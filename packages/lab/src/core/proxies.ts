@@ -8,7 +8,7 @@ export interface Proxies {
   readonly noProxy?: readonly string[] | undefined;
 }
 
-/** Programs differ in which spelling they read, so people set either. */
+/** Users set either the uppercase or the lowercase form, because programs differ in which they read. */
 export const PROXY_VARIABLES = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [
   name,
   name.toLowerCase(),
@@ -29,7 +29,7 @@ export function hasProxy({ httpProxy, httpsProxy }: Proxies): boolean {
   return httpProxy !== undefined || httpsProxy !== undefined;
 }
 
-/** The variables that tell a program of these proxies; none if there is no proxy. */
+/** The environment variables for these proxies. Empty if there is no proxy. */
 export function proxyVariables(proxies: Proxies): Record<string, string> {
   const { httpProxy, httpsProxy, noProxy = [] } = proxies;
   return {
@@ -51,7 +51,7 @@ export function bypassProxy(
   return { NO_PROXY: list, no_proxy: list };
 }
 
-/** A node has a loopback of its own, so a proxy on the machine's is out of its reach. */
+/** Drops proxies on the host's loopback, which nodes cannot reach. */
 export function withoutLoopback({ httpProxy, httpsProxy, noProxy }: Proxies): Proxies {
   const reachable = (url: string | undefined) => (isLoopbackUrl(url) ? undefined : url);
   return { httpProxy: reachable(httpProxy), httpsProxy: reachable(httpsProxy), noProxy };

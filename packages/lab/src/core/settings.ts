@@ -1,18 +1,17 @@
 import type { OutsideStore, Part, PartArgs } from './upstream.ts';
 
-/** The drivers that run members, and the sets of timings. */
 export type DriverName = 'docker' | 'netns' | 'hollow';
 export type Timings = 'lab' | 'light' | 'kubernetes';
 /** The container runtimes of real nodes. */
 export type NodeRuntime = 'docker' | 'containerd';
 /** The CNI plugin of real nodes: the built-in one, or none until the user installs one. */
 export type LabCni = 'kubelab' | 'none';
-/** The address families of a lab, in kind's words. */
+/** The IP families of a lab, named as in kind. */
 export type LabIpFamily = 'ipv4' | 'ipv6' | 'dual';
 
-/** Settings of single nodes, of the lab's networks and of its access to registries. They are kept in the plan. */
+/** The settings of one node. They are stored in the plan. */
 export interface NodeSettings {
-  /** Replaces `node-N`. Lessons and `kubelab kind` set it, and no file can. See `node-names.ts`. */
+  /** Replaces the name `node-N`. Only lessons and `kubelab kind` set it. See `node-names.ts`. */
   readonly name?: string | undefined;
   /** Overrides the lab's `--node-cpu` and `--node-memory`. */
   readonly cpu?: string | undefined;
@@ -22,11 +21,11 @@ export interface NodeSettings {
   readonly taints?: readonly string[] | undefined;
   readonly mounts?: readonly NodeMount[] | undefined;
   readonly ports?: readonly NodePort[] | undefined;
-  /** Flags of the node's kubelet, by the name that kubeadm's files have for them. */
+  /** The node's kubelet flags. The field is named as in kubeadm's configuration. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
 }
 
-/** Flags of the kubelet that people set for a node, such as `max-pods: "20"`. */
+/** Kubelet flags that the user sets for a node, such as `max-pods: "20"`. */
 export type KubeletArgs = Readonly<Record<string, string>>;
 
 /** A folder of the machine that is mounted into the node. Pods can use it by `hostPath`. */
@@ -74,9 +73,9 @@ export interface LabConfig {
   readonly etcd?: number | undefined;
   readonly apiservers?: number | undefined;
   readonly nodes?: readonly NodeSettings[] | undefined;
-  /** For every node; a node's own take precedence. */
+  /** Applies to every node. A node's own flags take precedence. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
-  /** The parts that are upstream's programs, and the folder with these. */
+  /** The components that run upstream's programs, and the folder that contains those programs. */
   readonly upstream?: readonly Part[] | undefined;
   readonly upstreamDir?: string | undefined;
   readonly store?: OutsideStore | undefined;
@@ -94,6 +93,6 @@ export interface LabConfig {
   readonly runtimeConfig?: readonly string[] | undefined;
   /** The folder that relative paths start from, if it is not the file's. */
   readonly pathsFrom?: string | undefined;
-  /** Settings of the file that the lab does not support, one sentence each. */
+  /** A message for each setting in the file that kubelab does not support. */
   readonly notices: readonly string[];
 }

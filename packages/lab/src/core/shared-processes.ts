@@ -1,11 +1,11 @@
 import type { DriverName, MemberKind } from './plan.ts';
 
-/** In a lab with at most this many nodes each has a process of its own, which people can find with `ps` and signal. */
+/** Up to this many nodes, each gets its own process, so that users can find it with `ps` and send it signals. */
 const OWN_PROCESSES_MAX = 5;
-/** A thousand nodes then use up to four cores, and the death of one process silences too few of them to stop evictions. */
+/** A thousand nodes then use up to four cores, and one crashed process takes down too few nodes to slow down evictions. */
 const NODES_PER_PROCESS = 250;
 
-/** The members of a light lab run in their supervisor, because each further process would be a third of the lab's memory. */
+/** The members of a light lab run in the supervisor's process, because each extra process would add a third to the lab's memory. */
 export const SUPERVISOR = 'supervisor';
 
 /** The name of the process that a new member shares with others. Undefined if it gets one of its own. Pure. */
@@ -14,7 +14,7 @@ export function sharedProcessOf(
   kind: MemberKind,
   index: number,
 ): string | undefined {
-  // The image server stays apart, because it holds the socket of the machine's engine.
+  // The image server keeps its own process, because it has access to the engine's socket.
   if (request.light === true && kind !== 'images' && (kind !== 'node' || request.driver === 'hollow'))
     return request.driver === 'docker' ? 'control-plane' : SUPERVISOR;
   if (kind !== 'node' || request.driver !== 'hollow' || request.nodes <= OWN_PROCESSES_MAX) return undefined;

@@ -9,8 +9,8 @@ const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
 ]);
 
 /**
- * Divides the members into those that a lab needs to become ready, and those that only stand by. Where cores are few, a lab is ready
- * sooner if the latter start afterwards.
+ * Splits the members into those that the lab needs to become ready, and standby replicas. On a machine with few cores, the lab is ready
+ * sooner if the standby replicas start later.
  */
 export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' | 'standby', MemberPlan[]> {
   const isFirst = (member: MemberPlan) => members.find(({ kind }) => kind === member.kind) === member;
@@ -23,7 +23,7 @@ export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' 
   };
 }
 
-/** The members that can start at once. With upstream's API server the others follow when it has the lab's roles. */
+/** The members that can start immediately. With upstream's API server, the others start after the lab's RBAC roles are created. */
 export function firstToStart(plan: LabPlan, needed: readonly MemberPlan[]): readonly MemberPlan[] {
   if (describeLab(plan).hasBuiltInRoles) return needed;
   return needed.filter(({ kind }) => kind === 'etcd' || kind === 'apiserver' || kind === 'lb');

@@ -1,10 +1,10 @@
 import { type LabPlan, membersOf, type Timings } from './plan.ts';
 
-/** The timings of a lab. All sets run the same code. Values are seconds unless the name says otherwise. */
+/** The timings of a lab. Values are in seconds unless the name says otherwise. */
 export interface Clocks {
   /**
-   * The heartbeat interval of the store's Raft. Members notice the death of a peer by its broken connection, so fewer heartbeats do no harm
-   * in a lab and save half of the store's work when idle. etcd requires at least five heartbeats per election timeout.
+   * etcd's heartbeat interval. Members detect a dead peer from its broken connection, so a lab can send fewer heartbeats, which halves
+   * etcd's idle work. etcd requires at least five heartbeats per election timeout.
    */
   readonly storeHeartbeatMs: number;
   readonly storeElectionMs: number;
@@ -16,11 +16,11 @@ export interface Clocks {
   readonly nodeMonitorGraceMs: number;
   /** The grace period of nodes that have not renewed their Lease since the controller manager started. */
   readonly nodeStartupGraceMs: number;
-  /** How long a pod stays on a node that does not answer. */
+  /** How long a pod stays on an unreachable node. */
   readonly unreachableToleration: number;
   /** How long a pod stays on a node that reports itself as not ready. Its engine may just be starting. */
   readonly notReadyToleration: number;
-  /** Eviction slows down when at least this share of nodes is silent. Two silent nodes are never enough for that. */
+  /** Eviction slows down when at least this fraction of the nodes is unhealthy. It always takes more than two nodes. */
   readonly unhealthyZoneThreshold: number;
   /** The number of nodes per second whose pods are evicted. */
   readonly nodeEvictionRate: number;
@@ -64,7 +64,7 @@ const CLOCKS: Readonly<Record<Exclude<Timings, 'light'>, Clocks>> = {
   },
 };
 
-/** Each renewal is a write to the store, so a larger lab renews less often. */
+/** Each Lease renewal is a write to etcd, so a larger lab renews less often. */
 const RENEWALS_PER_SECOND = 100;
 /** With longer intervals, it would take nearly half a minute to notice a dead node. */
 const SLOWDOWN_MAX = 7;
@@ -77,7 +77,7 @@ export function clocksOf(timings: Timings): Clocks {
 
 /** The timings of this lab. They are slower with more than 100 nodes. */
 export function clocksOfLab(plan: LabPlan): Clocks {
-  // The only member of a store has nobody to send heartbeats to, and their timer would be most of what wakes a light lab.
+  // A single etcd member has no peers to send heartbeats to, and the heartbeat timer would cause most of a light lab's wake-ups.
   if (plan.timings === 'light' && membersOf(plan, 'etcd').length === 1)
     return { ...clocksOf('light'), storeHeartbeatMs: 1000, storeElectionMs: 5000 };
   const slowdown = Math.min(SLOWDOWN_MAX, Math.ceil(membersOf(plan, 'node').length / RENEWALS_PER_SECOND));
@@ -88,12 +88,12 @@ function withSlowerNodes(slowdown: number): Clocks {
   const clocks = CLOCKS.lab;
   return {
     ...clocks,
-    // A leader that is only busy must not be replaced, as its successor would have to read everything anew.
+    // A busy leader must not be replaced, because its successor would have to list everything again.
     leaderElection: CLOCKS.kubernetes.leaderElection,
     nodeLease: clocks.nodeLease * slowdown,
     nodeStatusUpdate: clocks.nodeStatusUpdate * slowdown,
     nodeMonitorPeriodMs: clocks.nodeMonitorPeriodMs * slowdown,
-    // Three renewals are missed, as in a small lab.
+    // A node counts as unreachable after three missed renewals, as in a small lab.
     nodeMonitorGraceMs: clocks.nodeMonitorGraceMs + 3000 * (slowdown - 1),
     nodeStartupGraceMs: CLOCKS.kubernetes.nodeStartupGraceMs,
   };

@@ -2,14 +2,14 @@ import { describeLab } from './description.ts';
 import type { LabPlan } from './plan.ts';
 import { flagName, type Part } from './upstream.ts';
 
-/** Flags of kubelab's members that upstream's programs do not have, or read otherwise. */
+/** Flags that upstream's programs do not have, or interpret differently. */
 const ONLY_OURS: ReadonlySet<string> = new Set([
   'grpc-port',
   'member-logs-endpoint',
   'leader-elect-identity',
-  // Upstream's always gets this flag, below.
+  // This flag is always added for upstream's controller manager, below.
   'use-service-account-credentials',
-  // Upstream's takes one address, so it uses that of the kubeconfig, which is the balancer's.
+  // Upstream's programs accept only one address, so they use the load balancer's from the kubeconfig.
   'master',
   // The member `addons-1` does this work.
   'cluster-dns-ip',
@@ -19,8 +19,8 @@ const ONLY_OURS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The flags of upstream's program, from those of the member whose place it takes. What is added is what kubelab's members do without
- * being asked, and what kubeadm asks for. The addresses stay: UP-1. Pure.
+ * Derives the flags of an upstream program from those of the kubelab component that it replaces. The added flags turn on what kubelab does
+ * by default and what kubeadm configures. Addresses do not change (UP-1). Pure.
  */
 export function upstreamFlags(
   plan: LabPlan,
@@ -46,9 +46,9 @@ export function upstreamFlags(
       '--requestheader-username-headers=X-Remote-User',
       '--requestheader-group-headers=X-Remote-Group',
       '--requestheader-extra-headers-prefix=X-Remote-Extra-',
-      // The server is on no node, so it calls webhooks at their pods' addresses.
+      // The API server does not run on a node and cannot reach ClusterIPs, so it calls webhooks at their pod IPs.
       '--enable-aggregator-routing=true',
-      // Without this, open watches keep a server that was asked to stop running for a minute.
+      // Without this flag, open watches delay the shutdown by a minute.
       '--shutdown-watch-termination-grace-period=1s',
       // Loopback addresses are not valid in the Endpoints of the Service `kubernetes`.
       ...(describeLab(plan).hasMemberNetwork ? [] : ['--endpoint-reconciler-type=none']),
@@ -59,7 +59,7 @@ export function upstreamFlags(
       '--controllers=*,bootstrapsigner,tokencleaner',
       '--use-service-account-credentials=true',
       '--allocate-node-cidrs=true',
-      // The program creates this folder, by default among the machine's own.
+      // The program creates this folder, which by default is a system folder of the host.
       `--flex-volume-plugin-dir=${data}/volume-plugins`,
     ],
   };

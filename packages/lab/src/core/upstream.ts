@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/component-base';
 
-/** The kinds of members in whose place the programs of Kubernetes and etcd can run. */
+/** The kinds of members that can run the upstream programs of Kubernetes and etcd. */
 export const PARTS = ['etcd', 'apiserver', 'scheduler', 'controller-manager'] as const;
 export type Part = (typeof PARTS)[number];
 
@@ -11,7 +11,7 @@ export const PROGRAM_NAMES: Readonly<Record<Part, string>> = {
   'controller-manager': 'kube-controller-manager',
 };
 
-/** An etcd cluster that is not the lab's. The files are named by absolute paths. */
+/** An external etcd cluster. The file paths are absolute. */
 export interface OutsideStore {
   readonly urls: readonly string[];
   readonly caFile?: string | undefined;
@@ -19,14 +19,14 @@ export interface OutsideStore {
   readonly keyFile?: string | undefined;
 }
 
-/** Flags that people add to the members of a kind, by name. */
+/** Extra flags that the user sets for each kind of member. */
 export type PartArgs = Readonly<Partial<Record<Part, Readonly<Record<string, string>>>>>;
 
-/** Whose programs make a lab's control plane, and with which further flags. A lab of kubelab's own parts has none of these fields. */
+/** Which control plane components run upstream's programs, and their extra flags. A default lab has none of these fields. */
 export interface PartChoices {
-  /** The path of the program for each part that is upstream's. */
+  /** The path of each upstream program. */
   readonly upstream?: Readonly<Partial<Record<Part, string>>> | undefined;
-  /** A lab with such a store has no store members. */
+  /** An external etcd. The lab then has no etcd members. */
   readonly store?: OutsideStore | undefined;
   readonly extraArgs?: PartArgs | undefined;
 }
@@ -44,7 +44,7 @@ export function isUpstream(choices: PartChoices, kind: string): boolean {
   return upstreamProgram(choices, kind) !== undefined;
 }
 
-/** Reads the words of `--upstream`: parts by kubelab's names or their programs' names, `all` or `none`. */
+/** Parses the values of `--upstream`: component names, program names, `all` or `none`. */
 export function readParts(words: readonly string[], where: string): Part[] {
   const parts = words.flatMap((word) => {
     if (word === 'all') return PARTS;
@@ -64,7 +64,7 @@ export function onlyOwnPart(plan: { readonly name: string }, part: Part, what: s
   return `lab "${plan.name}" runs upstream's ${PROGRAM_NAMES[part]}, and only kubelab's own ${what}`;
 }
 
-/** Flags by which the lab connects its members. Other values would break the lab, or open it to other machines. */
+/** The flags that connect the lab's members. Overriding them would break the lab, or expose it to other machines. */
 const SERVING = ['bind-address', 'secure-port'];
 const SET_BY_LAB: Readonly<Record<Part, readonly string[]>> = {
   etcd: [
@@ -87,7 +87,7 @@ export function isSetByLab(part: Part, flag: string): boolean {
   return SET_BY_LAB[part].includes(flag.replaceAll('_', '-').replace(/^-+/, ''));
 }
 
-/** The words `--name=value` with people's flags in place of those of the same name. Admission plugins are added to the lab's. */
+/** Applies the user's flags, which replace flags of the same name. Admission plugins are added to the lab's instead. */
 export function withArgs(words: readonly string[], args: Readonly<Record<string, string>> = {}): string[] {
   const isReplaced = (name: string) => Object.hasOwn(args, name) && name !== 'enable-admission-plugins';
   return [

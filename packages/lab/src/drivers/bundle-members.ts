@@ -28,11 +28,11 @@ export async function bundleMembers(): Promise<void> {
   const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();
   if ((await readlink(join(BUNDLES, 'current')).catch(() => '')) !== hash) await runBundler(hash);
-  // Without the mark the command runs from the sources.
+  // If the marker cannot be written, the command runs from source.
   await markChecked(hash, before).catch(() => undefined);
 }
 
-/** Leaves a file in the bundles that names the checkout, with a time at which they were made of its sources. */
+/** Writes a marker file into the bundles. It contains the checkout's path, and its timestamp says when the bundles were up to date. */
 async function markChecked(hash: string, time: Date): Promise<void> {
   const own = join(BUNDLES, `checked.${process.pid}`);
   await writeFile(own, `${CHECKOUT}\n`);
@@ -56,7 +56,7 @@ async function runBundler(hash: string): Promise<void> {
   }
 }
 
-/** The name of the bundles that are made of the present sources. */
+/** The hash of the current sources, which is also the name of their bundle folder. */
 export function sourcesHash(): string {
   const hash = createHash('sha256');
   const files = globSync(SOURCES, { cwd: CHECKOUT }).filter((file) => !file.endsWith('.test.ts'));

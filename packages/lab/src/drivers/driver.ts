@@ -16,7 +16,7 @@ export interface MemberStatus {
   readonly isCut?: boolean | undefined;
   /** The id of the member's container, if it is one. */
   readonly container?: string | undefined;
-  /** How often the member ended by itself and was restarted. */
+  /** How often the member has exited and been restarted. */
   readonly restarts?: number | undefined;
 }
 
@@ -27,7 +27,7 @@ export interface DriverLab {
 }
 
 export interface TerminalOptions {
-  /** Whether the command is run by `runHere`, and so is to have the user's terminal if there is one. */
+  /** Whether the command is run by `runHere`, and should get the user's terminal if there is one. */
   readonly isHere?: boolean;
 }
 
@@ -38,18 +38,15 @@ export interface TerminalOptions {
 export interface Driver {
   /** Prepares what all members need: networks, volumes, images. `tell` shows a line of progress. */
   prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
-  /**
-   * Waits for the engine that runs the members, if there is one, and returns the time by its clock. That of a virtual machine falls behind
-   * while it sleeps.
-   */
+  /** Waits for the lab's engine, if it has one, and returns the engine's current time. A virtual machine's clock lags after a sleep. */
   wake?(tell: (line: string) => void): Promise<number>;
   /** Starts these members in this order. Running members are left alone. */
   start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void>;
-  /** Ends the member properly. */
+  /** Stops the member gracefully. */
   stop(lab: DriverLab, member: MemberPlan): Promise<void>;
-  /** Ends the member as a crash would. The pods of a node die with it. */
+  /** Kills the member, as in a crash. A node's pods are killed with it. */
   kill(lab: DriverLab, member: MemberPlan): Promise<void>;
-  /** Ends the member and removes its data, because it leaves the lab. */
+  /** Kills the member and deletes its data, because it is being removed from the lab. */
   discard(lab: DriverLab, member: MemberPlan): Promise<void>;
   pause(lab: DriverLab, member: MemberPlan): Promise<void>;
   resume(lab: DriverLab, member: MemberPlan): Promise<void>;
@@ -57,9 +54,9 @@ export interface Driver {
   cut(lab: DriverLab, member: MemberPlan): Promise<void>;
   reconnect(lab: DriverLab, member: MemberPlan): Promise<void>;
   status(lab: DriverLab): Promise<ReadonlyMap<string, MemberStatus>>;
-  /** Ends processes of a lab whose supervisor died. Does nothing in a healthy lab. */
+  /** Kills the processes of a lab whose supervisor has died. Does nothing in a healthy lab. */
   clearLeftovers(lab: DriverLab): Promise<void>;
-  /** Ends all members and their supervisor, in reverse order of their start. Their data is kept. */
+  /** Stops all members and their supervisor, in reverse start order. Their data is kept. */
   stopAll(lab: DriverLab): Promise<void>;
   /** The command that writes a member's log to its standard output. */
   logCommand(lab: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]>;
@@ -97,7 +94,7 @@ export interface Driver {
   hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>>;
   /** Whether the node's DNS resolves the name. */
   resolves(lab: DriverLab, node: MemberPlan, name: string): Promise<boolean>;
-  /** Ends all members and removes everything except the lab's folder. */
+  /** Stops all members and removes everything except the lab's folder. */
   destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;
 }
 

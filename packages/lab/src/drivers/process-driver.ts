@@ -16,7 +16,7 @@ import { bundleMembers } from './bundle-members.ts';
 import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';
 import { askSupervisor, type SupervisorRequest } from './supervisor-protocol.ts';
 
-/** A busy machine needs time. A supervisor that fails exits, which is noticed immediately. */
+/** The timeout is long for busy machines. A supervisor that fails exits, which is noticed immediately. */
 const SUPERVISOR_START_MS = 60_000;
 const LAST_BYTES = 32 << 10;
 
@@ -69,8 +69,8 @@ export abstract class ProcessDriver implements Driver {
   }
 
   /**
-   * Tells the process to close its connections and open no new ones, because processes of one machine share its network. The process also
-   * checks the file at its start, so it stays cut off after a restart.
+   * Local processes share the host's network, so the member is told to close its connections and open no new ones. It also checks the file
+   * when it starts, so it stays cut off after a restart.
    */
   async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (isPart(member.kind) && isUpstream(lab.plan, member.kind))
@@ -126,7 +126,7 @@ export abstract class ProcessDriver implements Driver {
     return Promise.resolve(words);
   }
 
-  /** The node sees the machine's files, and kubelab's are among them. */
+  /** The node sees the host's files, including kubelab's. */
   kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
     const { command, args } = kubelabCommand(words);
     return this.shellCommand(lab, node, [command, ...args]);
@@ -201,7 +201,7 @@ async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
 async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
   const isReady = async () => (await askSupervisor(folder.socket, { op: 'status' }))?.ok === true;
   if (await isReady()) return;
-  // The supervisor of a light lab holds its API server.
+  // In a light lab, the API server runs in the supervisor's process.
   const sizedAs = plan.light === true ? 'apiserver' : 'supervisor';
   const child = spawnDetached(
     kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs),

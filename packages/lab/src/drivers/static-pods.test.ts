@@ -7,7 +7,7 @@ import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import { LabFolder } from '../folder/folder.ts';
 import { manifestToPlace, moveManifestAway, nodeConfigFolder, writeManifest } from './static-pods.ts';
 
-test("a member's manifest follows the lab until the user edits it, and again once it is removed", async (t) => {
+test("a member's manifest is updated unless the user has edited it, and is updated again after it is deleted", async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
   t.after(() => rm(home, { recursive: true }));
   const told = t.mock.method(process.stderr, 'write', () => true);

@@ -1,4 +1,4 @@
-/** The manifests of members that run as static pods. They are kept in the lab's folder, which a node has as `/etc/kubernetes`. */
+/** The manifests of members that run as static pods. They are stored in a folder that the node mounts as `/etc/kubernetes`. */
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -22,8 +22,8 @@ export function nodeConfigFolder(lab: DriverLab, node: string): string {
 }
 
 /**
- * The text with which a member starts: the lab's manifest, unless the user has edited the one on the node. The lab's last one is kept to
- * tell the two apart.
+ * Returns the manifest to start a member with: the generated one, unless the user has edited the one on the node. The last generated
+ * manifest is kept to detect such edits.
  */
 export async function manifestToPlace(lab: DriverLab, member: MemberPlan, manifest: object): Promise<string> {
   const read = (path: string) => readFile(path, 'utf8').catch(() => undefined);
@@ -46,7 +46,7 @@ export async function manifestToPlace(lab: DriverLab, member: MemberPlan, manife
   return isEdited ? found : own;
 }
 
-/** Puts a member's manifest where its node looks for them. */
+/** Writes a member's manifest to the folder that its kubelet watches. */
 export async function writeManifest(lab: DriverLab, member: MemberPlan, text: string): Promise<void> {
   const folder = nodeConfigFolder(lab, member.host ?? '');
   const name = `${manifestName(lab.plan, member)}.json`;
@@ -56,11 +56,11 @@ export async function writeManifest(lab: DriverLab, member: MemberPlan, text: st
   await rm(join(folder, name), { force: true });
 }
 
-/** Moves it out of the folder of manifests, as people do it by hand: the node's kubelet ends the pod. */
+/** Moves the manifest out of that folder, as an administrator would, so that the kubelet stops the pod. */
 export async function moveManifestAway(lab: DriverLab, member: MemberPlan): Promise<void> {
   const folder = nodeConfigFolder(lab, member.host ?? '');
   const name = `${manifestName(lab.plan, member)}.json`;
-  // One that is away already stays there.
+  // The manifest may already have been moved.
   if (existsSync(join(folder, MANIFESTS, name)))
     await rename(join(folder, MANIFESTS, name), join(folder, name));
 }

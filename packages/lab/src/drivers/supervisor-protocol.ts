@@ -6,7 +6,7 @@ import type { KeptProcess } from '../processes/process-manager.ts';
 /** Requests of the command line to a lab's supervisor: one line of JSON, answered by one line. */
 export type SupervisorRequest =
   | { readonly op: 'status' | 'links' | 'shutdown' }
-  /** Supervisors of earlier versions pass over `others`, which are started after `member`. */
+  /** `others` are started after `member`. Supervisors of earlier versions ignore this field. */
   | { readonly op: 'start'; readonly member: string; readonly others?: readonly string[] }
   | { readonly op: 'stop' | 'power-off' | 'kill' | 'pause' | 'resume'; readonly member: string };
 
@@ -30,7 +30,7 @@ export function askSupervisor(
       text === '' ? resolve(undefined) : resolve(JSON.parse(text) as SupervisorReply),
     );
     connection.on('error', (error) => {
-      // The last two come from a supervisor that ends at this moment.
+      // The last two errors come from a supervisor that is just exiting.
       if (hasCode(error, 'ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE')) resolve(undefined);
       else reject(error);
     });

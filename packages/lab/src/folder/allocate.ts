@@ -16,7 +16,7 @@ import {
 } from './claims.ts';
 import { LabFolder, labNames } from './folder.ts';
 
-/** The usual ports of the API and the page, which are taken if they are free. */
+/** The default ports, which are used if they are free. */
 const API_PORT = 6443;
 const PAGE_PORT = 6480;
 const REGISTRY_PORT = 5000;
@@ -45,7 +45,7 @@ export async function claimPlan(
     const plan = current === undefined ? withOwnName(made, others) : made;
     const claim = claimOf(folder.path, plan);
     await writeClaim(claim);
-    // What the lab already had is not checked against other labs, because its clients know it.
+    // The lab's existing ports are not checked against other labs, because its clients already use them.
     const added: Claim = {
       ...claim,
       ports: claim.ports.filter((port) => had?.ports.includes(port) !== true),
@@ -106,7 +106,7 @@ async function allocator(
       published.length,
     taken,
   );
-  // kind takes no well-known ports, and scripts around it often start a registry on port 5000.
+  // kind clusters use no well-known ports, and scripts for kind often start their own registry on port 5000.
   const isFree = async (port: number) =>
     request.kindCluster === undefined && !taken.has(port) && (await canListen(port));
   const [isApiPortFree, isPagePortFree, isRegistryPortFree] = await Promise.all(

@@ -18,14 +18,14 @@ suite("the machine's certificate authorities", () => {
     return readCertificates(join(folder, 'ca.crt'));
   };
 
-  test('a file gives its certificates however it was saved, and never a key', () => {
+  test('reads certificates in any encoding, and never returns a private key', () => {
     const windows = `\uFEFF${cert.replaceAll('\n', '\r\n')}`;
     const files = [cert, windows, Buffer.from(windows, 'utf16le'), new X509Certificate(cert).raw, key + cert];
     for (const content of files) assert.deepEqual(read(content), [cert]);
     assert.throws(() => read(key), /ca\.crt contains no certificate/);
   });
 
-  test('public ones are left out', () => {
+  test('leaves out public CAs', () => {
     const found = privateAuthorities(`${getCACertificates('bundled').join('\n')}\n${cert}${cert}`);
     assert.deepEqual(found, [...privateAuthorities(), cert].toSorted());
   });

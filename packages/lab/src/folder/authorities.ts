@@ -5,7 +5,7 @@ import { getCACertificates } from 'node:tls';
 
 // The image's build loads this file before any package is installed, so it imports nothing but Node's own modules.
 
-/** People who have only Docker put their company's certificates here. */
+/** Users who only have Docker put their company's CA certificates here. */
 const CHECKOUT_FOLDER = resolve(import.meta.dirname, '../../../../images/certs');
 const PEM = /-----BEGIN CERTIFICATE-----[\s\w+/=]+-----END CERTIFICATE-----/g;
 
@@ -26,10 +26,10 @@ export function authoritiesOfCheckout(folder = CHECKOUT_FOLDER): string[] {
   return names.toSorted().flatMap((name) => readCertificates(join(folder, name)));
 }
 
-/** The certificates of a file in PEM format, however the file has them: as text in any encoding, or in binary. */
+/** Returns a file's certificates in PEM format. The file may be PEM in any text encoding, or DER. */
 export function readCertificates(path: string): string[] {
   const bytes = readFileSync(path);
-  // UTF-16 has a zero beside each letter.
+  // Removing the zero bytes turns UTF-16 into ASCII.
   const found = certificatesIn(bytes.toString('latin1').replaceAll('\0', ''));
   try {
     return found.length > 0 ? found : [new X509Certificate(bytes).toString()];
@@ -38,7 +38,7 @@ export function readCertificates(path: string): string[] {
   }
 }
 
-/** Lines are broken alike in all of them, so that equal certificates are equal texts. */
+/** Normalizes the line breaks, so that certificates can be compared as strings. */
 function certificatesIn(text: string): string[] {
   return [...text.matchAll(PEM)].map(([block]) => {
     const lines = block.replaceAll(/-----[A-Z ]+-----|\s/g, '').match(/.{1,64}/g) ?? [];

@@ -20,7 +20,7 @@ const request: LabRequest = {
   nodeMemory: '1Gi',
 };
 
-suite('what labs take of a machine', () => {
+suite('claims on ports, networks and names', () => {
   const homes: string[] = [];
   const home = async () => {
     const path = await mkdtemp(join(tmpdir(), 'kubelab-claims-test-'));
@@ -40,7 +40,7 @@ suite('what labs take of a machine', () => {
     );
   };
 
-  test('CLAIM-1 labs of different homes that are planned at the same moment share no port and no network', async () => {
+  test('CLAIM-1 labs that are planned concurrently in different home folders share no port or network', async () => {
     const plans = await Promise.all(
       Array.from({ length: 6 }, async (_, i) =>
         claim(new LabFolder('x', await home()), { driver: i % 2 === 0 ? 'hollow' : 'netns' }),
@@ -53,19 +53,19 @@ suite('what labs take of a machine', () => {
     assert.equal(new Set(subnets).size, subnets.length);
   });
 
-  test('CLAIM-1 labs of one name in different homes have names of their own on the machine', async () => {
+  test('CLAIM-1 labs with the same name in different home folders get unique names on the machine', async () => {
     const name = 'same';
     const plans = await Promise.all(
       Array.from({ length: 3 }, async () => claim(new LabFolder(name, await home()), { name })),
     );
     assert.deepEqual(plans.map(machineName).toSorted(), ['same', 'same-2', 'same-3']);
     assert.deepEqual(new Set(plans.map((plan) => plan.name)), new Set([name]));
-    // The namespaces of its first node would have this name too.
+    // This name would collide with the namespace of the lab's first node.
     const other = await claim(new LabFolder('same-node-1', await home()), { name: 'same-node-1' });
     assert.equal(machineName(other), 'same-node-1-2');
   });
 
-  test('CLAIM-1 a port that was asked for and belongs to another lab is refused, by name', async () => {
+  test('CLAIM-1 rejects a requested port that belongs to another lab, and names that lab', async () => {
     const first = new LabFolder('x', await home());
     await claim(first, { insecurePort: 19_999 });
     await assert.rejects(claim(new LabFolder('x', await home()), { insecurePort: 19_999 }), (error: Error) =>
@@ -81,7 +81,7 @@ suite('what labs take of a machine', () => {
     assert.equal(new Set(claimOf('', more).ports).size, claimOf('', more).ports.length);
   });
 
-  test('HOME-1 a folder that is no lab is neither taken nor removed', async () => {
+  test('HOME-1 a folder that is not a lab is neither used nor removed', async () => {
     const folder = new LabFolder('documents', await home());
     await mkdir(folder.path);
     await writeFile(join(folder.path, 'thesis.txt'), 'years of work');
@@ -94,7 +94,7 @@ suite('what labs take of a machine', () => {
     assert.equal(await readFile(join(folder.path, 'thesis.txt'), 'utf8'), 'years of work');
   });
 
-  test("HOME-1 what a user has put into a lab's folder outlives the lab", async () => {
+  test("HOME-1 the user's own files in a lab's folder survive the lab's removal", async () => {
     const folder = new LabFolder('x', await home());
     await folder.create({ version: 1, plan: await claim(folder), down: [] });
     await writeFile(join(folder.path, 'web.yaml'), 'kind: Pod');

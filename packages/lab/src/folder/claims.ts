@@ -7,9 +7,9 @@ import { type LabPlan, machineName } from '../core/plan.ts';
 import { hasCode, replaceFile } from '../files.ts';
 
 /**
- * The loopback ports, the network and the name that each lab of this machine uses, across all homes and users.
- * CLAIM-1: no two labs hold the same port, network or name. A lab writes its claim first and reads the others' then, so that of two
- * which come up at the same moment at least one sees the other; it withdraws and chooses again.
+ * The loopback ports, the network and the name that each lab on this machine uses, across all home folders and users.
+ * CLAIM-1: no two labs hold the same port, network or name. A lab writes its claim before it reads the others. If two labs start at the
+ * same time, at least one sees the other, withdraws its claim and chooses again.
  */
 export interface Claim {
   /** The lab's folder. The claim is valid as long as this folder holds a lab. */
@@ -17,7 +17,7 @@ export interface Claim {
   readonly ports: readonly number[];
   /** The N of its `10.89.N.0/24`, or 0 if it has none. */
   readonly subnet: number;
-  /** The lab's name on this machine. Earlier versions wrote none, as it was always the folder's. */
+  /** The lab's name on this machine. Claims of earlier versions lack it, and use the folder's name. */
   readonly name?: string | undefined;
 }
 
@@ -50,14 +50,14 @@ export function nameOf({ name, folder }: Claim): string {
   return name ?? basename(folder);
 }
 
-/** Namespaces are named after the lab and its nodes, so that a lab `a-node-1` takes a name of lab `a` too. */
+/** Namespaces are named `<lab>-<node>`, so a lab `a-node-1` also collides with a lab `a`. */
 function isNameTaken(name: string, others: readonly Claim[]): boolean {
   const isNodeOf = (node: string, lab: string) =>
     node.startsWith(`${lab}-node-`) && /^\d+$/.test(node.slice(lab.length + '-node-'.length));
   return others.map(nameOf).some((other) => other === name || isNodeOf(other, name) || isNodeOf(name, other));
 }
 
-/** Gives a new lab a name of its own on this machine if a lab of another home has the same. */
+/** Gives a new lab a unique name on this machine if a lab in another home folder has the same name. */
 export function withOwnName(plan: LabPlan, others: readonly Claim[]): LabPlan {
   const isFree = (name: string) => !isNameTaken(name, others);
   if (isFree(plan.name)) return plan;

@@ -12,7 +12,7 @@ import {
 } from '../core/proxies.ts';
 import type { NodeMount } from '../core/settings.ts';
 
-/** The content of `node.json` beside a node's certificates: the engine's access to registries, and folders of the machine. */
+/** The content of a node's `node.json`: the registry settings of its engine, and the host folders to mount. */
 export interface EngineSettings {
   readonly mounts?: readonly NodeMount[] | undefined;
   readonly registryMirrors?: readonly string[] | undefined;
@@ -52,7 +52,7 @@ export function proxiesOfDaemon(host: unknown): Proxies {
   });
 }
 
-/** The same lists for containerd, which has no `daemon.json`. Pure. */
+/** Merges the same registry lists for containerd, which has no `daemon.json`. Pure. */
 export function withMachineSettings(host: unknown, settings: EngineSettings): EngineSettings {
   const merged = daemonConfig(host, settings);
   return {

@@ -3,14 +3,14 @@ import { membersOf } from '../core/plan.ts';
 import type { OpenLab } from '../open.ts';
 import { tryRun } from '../run.ts';
 
-/** Writes the file system with this folder to its disk. The `sync` of macOS ignores its words and writes all of them. */
+/** Flushes the file system that contains this folder. On macOS, `sync` ignores its arguments and flushes all file systems. */
 export async function flushFolder(path: string): Promise<void> {
   await tryRun(['sync', '-f', path]);
 }
 
 /**
- * Puts on the disk what a command has made, so that a power cut does not leave empty files in its place. Whole file systems are written,
- * because engines do not sync the layers that they unpack, and would go on using the empty ones.
+ * Flushes the lab's files to disk, so that a power failure does not leave empty files. Whole file systems are flushed, because engines do
+ * not sync the image layers that they unpack, and would keep using the empty ones.
  */
 export async function flushLab(lab: OpenLab): Promise<void> {
   const { hasContainers, keepsDataInVolumes } = describeLab(lab.plan);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { LabFolder } from './folder.ts';
 
-test('a state file that holds no state is reported as damaged', async (t) => {
+test('reports an invalid state file as damaged', async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-folder-'));
   t.after(() => rm(home, { recursive: true }));
   const folder = new LabFolder('lab', home);

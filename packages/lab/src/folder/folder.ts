@@ -31,7 +31,7 @@ const OWN_ENTRIES = [
   STATE_FILE,
   COPY_FILE,
 ];
-/** The greatest length of a Unix socket's path, minus the characters that Node adds. */
+/** The maximum length of a Unix socket's path, minus the characters that Node adds. */
 const SOCKET_PATH_MAX = 100;
 /** The lab's name becomes part of host names, cgroups and interfaces. */
 const LAB_NAME = /^[a-z]([a-z0-9-]{0,20}[a-z0-9])?$/;
@@ -88,7 +88,7 @@ export class LabFolder {
     return join(this.path, 'data', member);
   }
 
-  /** Throws an error when the folder holds something else than a lab, because its files would be taken for the lab's. */
+  /** Throws if the folder exists and is not a lab, because its files would be mistaken for the lab's. */
   async requireOwn(): Promise<void> {
     if (!existsSync(this.path) || (await this.isLab())) return;
     if (
@@ -125,7 +125,7 @@ export class LabFolder {
     return texts.some((text) => text !== undefined && parseState(text) !== undefined);
   }
 
-  /** Returns undefined when there is no such lab. Throws an error with one clear sentence when this version did not write the state. */
+  /** Returns undefined if there is no such lab. Throws if the state file is damaged or has an unknown version. */
   async read(): Promise<LabState | undefined> {
     const text = await this.#readText(STATE_FILE);
     if (text === undefined) return undefined;
@@ -137,7 +137,7 @@ export class LabFolder {
     );
   }
 
-  /** A text that changes whenever the state is written, and costs much less than reading it. */
+  /** Returns a string that changes whenever the state is written. It is much cheaper than reading the state. */
   stamp(): string {
     const file = statSync(join(this.path, STATE_FILE), { throwIfNoEntry: false });
     return `${file?.ino} ${file?.ctimeMs}`;

@@ -24,8 +24,8 @@ import {
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
 
 /**
- * Writes the settings of each node's engine beside the node's certificates: `node.json`, and private CAs in `certs/`. Those of the lab's
- * file come first, then those that the machine has at this start.
+ * Writes the settings of each node's engine next to the node's certificates: `node.json`, and private CAs in `certs/`. Settings from the
+ * lab's configuration take precedence over the host's current ones.
  */
 export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void> {
   const { hasContainers, needsEngine } = describeLab(plan);

@@ -7,7 +7,7 @@ import { giveToOwnerOf } from './owners.ts';
 
 const [USER, OTHER] = [61_001, 61_002];
 
-suite('owners of the files of a lab', {
+suite("ownership of a lab's files", {
   skip: process.getuid?.() !== 0 && 'changing owners needs root',
 }, () => {
   function prepare(t: TestContext) {
@@ -23,7 +23,7 @@ suite('owners of the files of a lab', {
     return { model, outside, lab };
   }
 
-  test('all in the folder goes to the user, and nothing behind a link', async (t) => {
+  test('gives everything in the folder to the user, without following links', async (t) => {
     const { model, outside, lab } = prepare(t);
     assert.equal(await giveToOwnerOf(model, lab), undefined);
     for (const path of ['.', 'blobs', 'blobs/one', 'link'])
@@ -31,9 +31,9 @@ suite('owners of the files of a lab', {
     for (const path of ['.', 'file']) assert.equal(lstatSync(join(outside, path)).uid, 0, path);
   });
 
-  test('a folder that refuses other owners is reported, and is no failure', async (t) => {
+  test('reports a folder whose owner cannot be changed, but does not fail', async (t) => {
     const { model, lab } = prepare(t);
-    // The system refuses a user who is not root as a shared folder of a virtual machine refuses root.
+    // chown fails for a non-root user in the same way as it does for root in a virtual machine's shared folder.
     process.seteuid?.(OTHER);
     const refusal = await giveToOwnerOf(model, lab).finally(() => process.seteuid?.(0));
     assert.match(refusal ?? '', /^EPERM/);

@@ -1,13 +1,13 @@
-/** Members that are containers run as root, and what they write into a lab's folder has to stay its user's to change and delete. */
+/** Containers run as root, but the user must still be able to change and delete what they write to the lab's folder. */
 import { lchown, lstat, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
 
 /**
- * Gives the folder and all that is in it to the owner of `model`, and returns the first reason why an entry kept its owner. Folders that a
- * virtual machine shares with its host may refuse the change, and have the host's user as their owner anyway. In a rootless engine root is
- * the user, so nothing has to change.
+ * Recursively gives the folder to the owner of `model`, and returns the first error, if any. A folder that a virtual machine shares with
+ * its host may reject the change, but belongs to the host's user anyway. With a rootless engine, root maps to the user, so nothing has to
+ * change.
  */
 export async function giveToOwnerOf(model: string, folder: string): Promise<string | undefined> {
   const { uid, gid } = await stat(model);
@@ -26,7 +26,7 @@ export async function giveToOwnerOf(model: string, folder: string): Promise<stri
   return refusal;
 }
 
-/** Whether the folder is or contains a folder of another user, which this one cannot empty. Root can empty any. */
+/** Whether the path is or contains another user's folder, which this user cannot empty. Always false for root. */
 export async function hasForeignFolder(path: string): Promise<boolean> {
   const own = process.getuid?.() ?? 0;
   const entry = await lstat(path).catch(() => undefined);

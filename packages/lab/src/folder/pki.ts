@@ -15,7 +15,7 @@ export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<bo
   // A node that joined gets its certificates from the cluster.
   if (!describeLab(plan).hasControlPlane) return false;
   const { ensureLabPki, labPkiExpiry, RENEW_BEFORE_MS } = await import('@kubelab/pki');
-  // Certificates have to be valid by both clocks.
+  // Certificates have to be valid by both the host's and the members' clock.
   const nowMs = Math.min(membersNowMs, Date.now());
   // The files of the Compose lab are created by its service `init`, which does not run when members are started from here.
   if (!describeLab(plan).managesMembers) {
@@ -45,7 +45,7 @@ export function labPkiPlan(plan: LabPlan): PkiPlan {
       addresses: [
         ...memberAddresses(plan, member),
         ...(member.kind === 'apiserver' ? (plan.listen?.names ?? []) : []),
-        // etcd wants a peer's certificate to name the address that it connects from. Within one machine that is the address it connects to.
+        // etcd requires a peer's certificate to include its source address. On one machine, that is the same as the destination address.
         ...(member.kind === 'etcd' && member.program !== undefined
           ? membersOf(plan, 'etcd').flatMap(({ address }) => address ?? [])
           : []),

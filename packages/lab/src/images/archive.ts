@@ -8,7 +8,7 @@ import { decodeText } from '@kubelab/component-base/text';
 import { extract, pack } from 'tar-stream';
 import { checkTar, freeBytes, leadsOut, TarRefusal } from './check-tar.ts';
 
-/** An image of an archive. */
+/** An image in an archive. */
 export interface ArchivedImage {
   /** The image's id, `sha256:…`, as the engine names it. */
   readonly id: string;
@@ -52,9 +52,9 @@ const LAYOUT_IMAGES_MAX = 100;
 const NAME_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'];
 
 /**
- * Reads an archive made by `docker save`, `podman save`, `buildah`, `skopeo` or `nix`: a tar, plain or packed with gzip, xz, zstd or bzip2,
- * with a `manifest.json` or in the OCI layout. If an engine would not accept it, it is rewritten in `scratch`. `name` is used for an image
- * that has none. Throws an error with one clear sentence when the file is no image archive.
+ * Reads an archive from `docker save`, `podman save`, `buildah`, `skopeo` or `nix`. It is a tar with a `manifest.json` or in the OCI
+ * layout, optionally compressed with gzip, xz, zstd or bzip2. If an engine would not accept it, it is rewritten in `scratch`. `name` is
+ * used for an unnamed image. Throws if the file is not an image archive.
  */
 export async function readArchive(path: string, scratch: string, name?: string): Promise<EngineArchive> {
   if ((await stat(path)).isDirectory())
@@ -111,7 +111,7 @@ async function manifestOf(
   return Promise.all(manifests.map((descriptor) => fromLayout(descriptor, unpacked, path)));
 }
 
-/** Reads an image from an OCI layout. Of an image for several platforms, the one for this machine is used. */
+/** Reads an image from an OCI layout. For a multi-platform image, this machine's platform is used. */
 async function fromLayout(descriptor: Descriptor, unpacked: string, path: string): Promise<ManifestEntry> {
   const name = NAME_ANNOTATIONS.map((key) => descriptor.annotations?.[key]).find(
     (each) => each !== undefined && /[:/]/.test(each),
@@ -177,7 +177,7 @@ async function unpack(path: string, scratch: string): Promise<string> {
   return target;
 }
 
-/** Yields the plain tar while it is written, so that a refusal ends the writing. */
+/** Yields the uncompressed tar while writing it, so that writing stops as soon as the archive is rejected. */
 async function* unpackTo(target: string, kind: Packing, path: string): AsyncGenerator<Buffer> {
   await using file = await open(target, 'w');
   try {
@@ -193,7 +193,7 @@ async function* unpackTo(target: string, kind: Packing, path: string): AsyncGene
 
 function unpackHere(kind: 'gzip' | 'zstd', path: string): AsyncIterable<Buffer> {
   const plain = kind === 'gzip' ? createGunzip() : createZstdDecompress();
-  // The reader of the plain stream meets the error.
+  // The error is reported to the reader of the uncompressed stream.
   pipeline(createReadStream(path), plain).catch(() => undefined);
   return plain;
 }

@@ -1,4 +1,4 @@
-/** Reads a tar that somebody else made before anything unpacks it: its entries must stay in their folder, and within limits. */
+/** Validates an untrusted tar before it is extracted: its entries must stay inside the target folder and within size limits. */
 import { statfs } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -9,7 +9,7 @@ export interface TarRules {
   readonly file: string;
   readonly entriesMax: number;
   readonly bytesMax: number;
-  /** Whether the entry is data of pods, which may be a device or a link to anywhere. Only pods follow such a link. */
+  /** Whether the entry is pod data, which may be a device or a link to anywhere. Only pods follow such links. */
   readonly isOfPods?: (name: string) => boolean;
   /** Whether other entries may be symbolic links to places inside the archive. */
   readonly mayLinkInside?: boolean;
@@ -23,10 +23,10 @@ export class TarRefusal extends Error {}
 const NAME_BYTES_MAX = 4096;
 /** The names of symbolic links are kept in memory. */
 const LINK_NAMES_BYTES_MAX = 64 << 20;
-/** Room for headers, padding and what is read ahead. More than this beside an entry's content is filling. */
+/** The allowance for headers, padding and read-ahead. An archive with more data than this outside its entries is rejected. */
 const SLACK_BYTES = 8 << 20;
 
-/** The bytes that still fit on the disk of this folder. */
+/** The free space on this folder's disk. */
 export async function freeBytes(folder: string): Promise<number> {
   const { bavail, bsize } = await statfs(folder);
   return bavail * bsize;
@@ -62,7 +62,7 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
   await pipeline(counted, entries);
 }
 
-/** Whether a path starts at the root or goes up anywhere. */
+/** Whether a path is absolute or contains `..`. */
 export function leadsOut(path: string): boolean {
   return path.startsWith('/') || path.split('/').includes('..');
 }
@@ -78,14 +78,14 @@ class EntryCheck {
     this.#rules = rules;
   }
 
-  /** Returns the entry's name in its shortest form. */
+  /** Checks the entry, and returns its normalized name. */
   take(header: Header): string {
     const { entriesMax, bytesMax, isOfPods, mayLinkInside } = this.#rules;
     if (++this.#count > entriesMax) this.#refuse(`it has more than ${entriesMax} entries`);
     this.#bytes += header.size ?? 0;
     if (!(this.#bytes <= bytesMax))
       this.#refuse(`its unpacked size exceeds the available ${(bytesMax / 2 ** 30).toFixed(1)} GiB`);
-    // A file with holes has its true name in an extended header.
+    // A sparse file has its real name in an extended header.
     const pax = header.pax as Readonly<Record<string, string>> | null | undefined;
     const name = this.#inside(pax?.['GNU.sparse.name'] ?? header.name);
     const { type, linkname } = header;
@@ -94,14 +94,14 @@ class EntryCheck {
     const target = this.#short(linkname ?? '');
     const link = `the link ${JSON.stringify(name)} to ${JSON.stringify(target)}`;
     if (type === 'link') {
-      // A further name of a symbolic link is one too.
+      // A hard link to a symbolic link is a symbolic link too.
       const isOfLink = this.#links.has(shortest(target));
       const first = isOfLink ? shortest(target) : this.#inside(target);
       if (!isFree && (isOfLink || isOfPods?.(first) === true))
         this.#refuse(`${link} points outside the archive`);
       if (isOfLink) this.#addLink(name);
     } else if (type === 'symlink') {
-      // Going up after going down could pass through another link.
+      // `..` is only allowed at the start of the target, because it could otherwise pass through another link.
       const isInside =
         !leadsOut(target.replace(/^(\.\.\/)*/, '')) && !leadsOut(posix.join(posix.dirname(name), target));
       if (!isFree && !(mayLinkInside === true && isInside))

@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import { ImageStore } from './store.ts';
 
-/** Adds an image to the lab's images that only contains a folder for temporary files, unless it exists. */
+/** Adds an image that contains only `/tmp` to the lab's image store, unless it is already there. */
 export async function writeEmptyImage(folder: string, name: string): Promise<void> {
   const store = new ImageStore(folder);
   if ((await store.find(name)) !== undefined) return;
@@ -36,7 +36,7 @@ export async function writeEmptyImage(folder: string, name: string): Promise<voi
   }
 }
 
-/** The configuration of an image for this machine's processor with one layer, and its SHA-256, which is the image's id. */
+/** The config of a single-layer image for this machine's architecture, and its SHA-256, which is the image's id. */
 export function imageConfig(
   layerDigest: string,
   config: { readonly Env: readonly string[]; readonly Cmd?: readonly string[] },

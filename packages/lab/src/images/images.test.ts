@@ -73,12 +73,12 @@ suite('images', () => {
     test(`${given} means ${want}`, () => assert.equal(normalizeImage(given), want));
   }
 
-  test('an archive is found by every form of its name, with the engine id', async () => {
+  test('finds an archive by every form of its name, and returns the image id', async () => {
     const store = new ImageStore(join(folder, 'store'));
     const path = join(folder, 'web.tar');
     await writeTar(path, saved(['web:1', 'docker.io/library/web:latest']));
     const archive = await read(path);
-    assert.equal(archive.path, path, 'what an engine takes is not written anew');
+    assert.equal(archive.path, path, 'an archive that engines accept is not rewritten');
     assert.deepEqual(await store.add(archive), ['web:1', 'docker.io/library/web:latest']);
     const found = await store.find('web');
     assert.equal(found?.id, `sha256:${ID}`);
@@ -109,7 +109,7 @@ suite('images', () => {
     ['as an OCI layout', layout('web:1')],
   ];
   for (const [title, entries, packed] of others) {
-    test(`an archive ${title} becomes one that every engine loads`, async () => {
+    test(`converts an archive ${title} into one that every engine can load`, async () => {
       const path = join(folder, 'other.tar');
       await writeTar(path, entries);
       if (packed !== undefined) await writeFile(path, packed(await readFile(path)));
@@ -120,14 +120,14 @@ suite('images', () => {
     });
   }
 
-  test('an image without a name gets the one that is given', async () => {
+  test('gives an unnamed image the requested name', async () => {
     await writeTar(join(folder, 'nameless.tar'), saved(null));
     await assert.rejects(read(join(folder, 'nameless.tar')), /no image names/);
     const { images } = await read(join(folder, 'nameless.tar'), 'web:2');
     assert.deepEqual(images, [{ id: `sha256:${ID}`, tags: ['web:2'] }]);
   });
 
-  test('what is no image archive is refused with a sentence that says so', async () => {
+  test('rejects a file that is not an image archive, and says why', async () => {
     const path = join(folder, 'wrong.tar');
     await writeFile(path, 'not a tar at all, though it is longer than nothing'.repeat(20));
     await assert.rejects(read(path), /wrong\.tar is (not an image archive|truncated)/);

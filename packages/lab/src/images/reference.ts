@@ -10,8 +10,8 @@ export function normalizeImage(name: string): string {
 }
 
 /**
- * Whether an image with these tags, which an engine has found for the name, has another name for a node. podman finds `localhost/web:1`
- * for `web:1`. Digests and ids are exact.
+ * Whether the image that an engine has found for `name` is really a different image, judging by its tags. For example, podman finds
+ * `localhost/web:1` for `web:1`. Digests and ids always match exactly.
  */
 export function isOtherImage(name: string, tags: readonly string[]): boolean {
   if (/@|^(sha256:)?[0-9a-f]{12,64}$/.test(name) || tags.length === 0) return false;

@@ -4,7 +4,7 @@ import { silentLogger } from '@kubelab/component-base';
 import { FakeClock, settle } from '@kubelab/component-base/testing';
 import { ProcessManager, type RunningProcess } from './process-manager.ts';
 
-/** Fake processes that end when they are signalled. */
+/** Fake processes that exit when they get a signal. */
 function fakeSpawner() {
   const live: (RunningProcess & {
     end(how: string): void;
@@ -46,8 +46,8 @@ function setUp() {
   return { clock, live, manager: new ProcessManager(spawn, clock, silentLogger) };
 }
 
-suite('manager', () => {
-  test('KEEP-1 what ends by itself comes back after 1, 2, 4 … at most 30 seconds', async () => {
+suite('ProcessManager', () => {
+  test('KEEP-1 restarts a process that exits after 1, 2, 4 … at most 30 seconds', async () => {
     const { clock, live, manager } = setUp();
     manager.start('a', spec);
     const delays = [];
@@ -62,7 +62,7 @@ suite('manager', () => {
     assert.equal(manager.list()[0]?.restarts, 7);
   });
 
-  test('KEEP-1 having run for long, the back-off starts short again', async () => {
+  test('KEEP-1 resets the backoff after a process has run for a long time', async () => {
     const { clock, live, manager } = setUp();
     manager.start('a', spec);
     for (let i = 0; i < 3; i++) {
@@ -75,7 +75,7 @@ suite('manager', () => {
     assert.equal(live.length, 1);
   });
 
-  test('KEEP-2 a killed one stays down until it is started', async () => {
+  test('KEEP-2 a killed process stays down until it is started', async () => {
     const { clock, live, manager } = setUp();
     manager.start('a', spec);
     await manager.kill('a');
@@ -85,7 +85,7 @@ suite('manager', () => {
     assert.equal(live.length, 1);
   });
 
-  test('stop asks first and kills after the time allowed', async () => {
+  test('stop sends SIGTERM first, and SIGKILL after the timeout', async () => {
     const { clock, live, manager } = setUp();
     manager.start('a', { ...spec, stopTimeoutMs: 3000 });
     const process = live[0];
@@ -97,7 +97,7 @@ suite('manager', () => {
     assert.deepEqual(process?.signals, ['SIGTERM', 'SIGKILL']);
   });
 
-  test('KEEP-3 a start while the old one is still ending waits for its end', async () => {
+  test('KEEP-3 start waits for the previous process to exit', async () => {
     const { live, manager } = setUp();
     manager.start('a', spec);
     const stopped = manager.stop('a');
@@ -109,7 +109,7 @@ suite('manager', () => {
     assert.deepEqual([live.length, manager.list()[0]?.state], [1, 'running']);
   });
 
-  test('a paused one is resumed by start, and before it is asked to stop', async () => {
+  test('resumes a paused process on start, and before stopping it', async () => {
     const { live, manager } = setUp();
     manager.start('a', spec);
     const process = live[0];
@@ -122,7 +122,7 @@ suite('manager', () => {
     assert.deepEqual(process?.signals, ['pause', 'resume', 'pause', 'resume', 'SIGTERM']);
   });
 
-  test('stopAll ends the last started first, and groups together', async () => {
+  test('stopAll stops processes in reverse start order, and each group together', async () => {
     const { live, manager } = setUp();
     for (const name of ['etcd-1', 'etcd-2', 'node-1', 'node-2']) manager.start(name, spec);
     const asked = () => live.filter(({ signals }) => signals.length > 0).map(({ name }) => name);

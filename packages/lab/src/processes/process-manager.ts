@@ -7,7 +7,7 @@ export interface ProcessSpec {
   /** The name that `ps` and `pidof` show in place of the command. */
   readonly argv0?: string | undefined;
   readonly env?: Readonly<Record<string, string>> | undefined;
-  /** Both outputs are appended to this file. Without one they are inherited. */
+  /** stdout and stderr are appended to this file. If there is none, they are inherited. */
   readonly logFile?: string | undefined;
   /**
    * The cgroup (a path below each hierarchy's root) that contains the process and its children, so that they are paused and killed
@@ -26,7 +26,7 @@ export interface ProcessSpec {
 export interface SharedSpec {
   /** The name of that process. */
   readonly process: string;
-  /** The words after `kubelab` that would start the member alone. */
+  /** The arguments of `kubelab` that would start the member in its own process. */
   readonly words: readonly string[];
   readonly logFile: string;
   /** The member is cut off while this file exists. */
@@ -36,10 +36,9 @@ export interface SharedSpec {
 /** SIGPWR tells a kubelet that its node shuts down. */
 export type EndSignal = 'SIGTERM' | 'SIGPWR' | 'SIGKILL';
 
-/** A running process. */
 export interface RunningProcess {
   readonly pid: number;
-  /** Resolves when the process has ended, with the way it ended: `exit 1`, `SIGKILL`. */
+  /** Resolves when the process has exited, with its exit code or signal: `exit 1`, `SIGKILL`. */
   readonly ended: Promise<string>;
   signal(signal: EndSignal): void;
   pause(): void;
@@ -48,7 +47,7 @@ export interface RunningProcess {
 
 export type Spawn = (name: string, spec: ProcessSpec) => RunningProcess;
 
-/** `down` means stopped on request, `waiting` means before the next start of a process that ended by itself. */
+/** `down` means stopped on request. `waiting` means that the process has exited and will be restarted after a backoff. */
 export type KeptState = 'running' | 'paused' | 'waiting' | 'down';
 
 export interface KeptProcess {
@@ -56,7 +55,7 @@ export interface KeptProcess {
   readonly state: KeptState;
   readonly pid?: number | undefined;
   readonly restarts: number;
-  /** How the last process ended. */
+  /** The exit code or signal of the last process. */
   readonly lastEnd?: string | undefined;
 }
 
@@ -68,20 +67,20 @@ interface Kept {
   backoffMs: number;
   startedMs: number;
   timer?: Timer | undefined;
-  /** Set if a start was requested while the old process was still ending. */
+  /** Set if a start was requested while the old process was still stopping. */
   startAtEnd?: boolean;
   lastEnd?: string | undefined;
 }
 
 const BACKOFF_MIN_MS = 1000;
 const BACKOFF_MAX_MS = 30_000;
-/** After running this long, the process starts with the shortest back-off again. */
+/** The backoff is reset after a process has run for this long. */
 const STEADY_MS = 30_000;
 const STOP_TIMEOUT_MS = 10_000;
 
 /**
  * Keeps processes running.
- * KEEP-1: a process that ends by itself is restarted after a back-off of 1 to 30 s.
+ * KEEP-1: a process that exits is restarted after a backoff of 1 to 30 s.
  * KEEP-2: after `stop` and `kill` a process stays down until `start`.
  * KEEP-3: there is never more than one process with the same name.
  */
@@ -120,7 +119,7 @@ export class ProcessManager {
     this.#run(name, kept);
   }
 
-  /** Asks the process to end, and kills it after its timeout. Resolves when it is gone. */
+  /** Asks the process to stop, and kills it after its timeout. Resolves when it has exited. */
   async stop(name: string, signal: EndSignal = 'SIGTERM'): Promise<void> {
     const kept = this.#kept.get(name);
     if (kept === undefined) return;
@@ -159,7 +158,7 @@ export class ProcessManager {
 
   /** Stops all processes in reverse order of their start. Processes that `groupOf` puts into one group are stopped together. */
   async stopAll(groupOf: (name: string) => string = (name) => name): Promise<void> {
-    // Processes that end by themselves from now on are not restarted.
+    // Processes that exit from now on are not restarted.
     this.#isEnding = true;
     const groups = Map.groupBy(this.#kept.keys(), groupOf);
     for (const names of [...groups.values()].toReversed())

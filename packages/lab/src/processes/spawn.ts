@@ -5,8 +5,8 @@ import { setFrozen } from './cgroups.ts';
 import type { ProcessSpec, RunningProcess } from './process-manager.ts';
 
 /**
- * Starts a real process, by default in a process group of its own so that signals reach all of it. If the command cannot be started,
- * `ended` resolves with the reason. With `onMessage` the process has to be one of Node, and gets a channel for messages.
+ * Starts a process, by default in its own process group so that signals also reach its children. If the command cannot be started, `ended`
+ * resolves with the reason. `onMessage` opens an IPC channel, which requires a Node.js process.
  */
 export function spawnProcess(
   _name: string,
@@ -33,7 +33,7 @@ export function spawnProcess(
   return {
     pid: pid ?? 0,
     ended,
-    // Sending only fails when the process has ended, which `ended` tells.
+    // Sending only fails if the process has exited, which `ended` reports.
     send: (message) => void (child.connected && child.send(message, () => undefined)),
     signal(signal) {
       // A frozen process does not die when it is killed, so it is thawed first.
@@ -45,7 +45,7 @@ export function spawnProcess(
   };
 }
 
-/** With a full disk the log may not open. A member without a log is better than none. */
+/** The log may fail to open on a full disk. The member then runs without a log. */
 function openLog(path: string): number | 'ignore' {
   try {
     return openSync(path, 'a', 0o600);

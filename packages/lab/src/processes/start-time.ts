@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 
-/** The start time of a process, which tells it from a later one with its pid. Undefined if there is none, or it is a zombie. */
+/** Returns a process's start time, which distinguishes it from a later process with the same pid. Undefined if it is gone or a zombie. */
 export type StartTimeOf = (pid: number) => Promise<string | undefined>;
 
 /** Reads field 22 of `/proc/<pid>/stat`. */

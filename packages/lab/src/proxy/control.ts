@@ -7,7 +7,7 @@ import { endLeftovers, recordPids } from '../processes/leftovers.ts';
 import { spawnDetached } from '../processes/spawn.ts';
 import { kubelabCommand } from '../self.ts';
 
-/** Starts the proxy as a process of the host with any driver, unless it already answers. */
+/** Starts the proxy as a host process, unless it is already running. */
 export async function startProxy({ folder, plan }: OpenLab): Promise<void> {
   const { insecurePort: port } = plan;
   if (port === undefined || (await answers(port))) return;

@@ -1,4 +1,4 @@
-/** The files of claims of the lab's own classes: one folder for each volume, on a node or shared by all. */
+/** The data of volumes from the lab's own storage classes. Each volume is a folder, either on one node or shared by all. */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { pack, type Place, runAt, unpack } from './volume-archive.ts';
@@ -48,7 +48,7 @@ const HANDLE = /^pvc-[0-9a-f-]+$/;
 
 export const archiveOf = (place: string) => `${place}.tar`;
 
-/** Writes one archive into the folder for each place that has volumes. */
+/** Writes one archive into the folder for each node or shared location that has volumes. */
 export async function saveFiles(places: readonly Place[], folder: string): Promise<DigestsByPlace> {
   const saved = await atEach(places, async (place) => {
     // A file that changes between the digest and the archive counts as changed at each reset, which does no harm.

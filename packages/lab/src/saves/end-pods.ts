@@ -6,7 +6,7 @@ import { podOf, PODS, valueOf } from './core/objects.ts';
 import type { StoreCopy } from './store-copy.ts';
 import type { StoreGateway } from './store-gateway.ts';
 
-/** If no pod has left for this long, the rest are deleted without their kubelets' word. */
+/** If no pod has terminated for this long, the remaining pods are deleted without waiting for their kubelets. */
 const SILENCE_MS = 30_000;
 export const POLL_MS = 20;
 
@@ -37,7 +37,7 @@ export async function endPods(
           annotations: { ...pod.metadata.annotations, [ENDED_BY_RESET]: pod.metadata.uid },
           finalizers: undefined,
           deletionTimestamp: rfc3339(Date.now()),
-          // With no second left, the API server would remove the pod at the kubelet's next report.
+          // With a grace period of 0, the API server would remove the pod at the kubelet's next status update.
           deletionGracePeriodSeconds: 1,
         };
         return [{ key, value: valueOf({ ...pod, metadata }), ifRevision: stored?.revision }];

@@ -9,7 +9,7 @@ import { inTurns } from '../operate.ts';
 import { SaveFolder } from './save-folder.ts';
 import type { Revived, Site } from './site.ts';
 
-/** The site of a lab whose plan is known. Throws a usage error for a lab that can have no saves. */
+/** The `Site` of a lab whose plan is known. Throws a usage error if the lab cannot be saved. */
 export function labSite(lab: OpenLab): Site {
   const { plan, driver } = lab;
   requireCapability(plan, 'canBeSaved');
@@ -51,7 +51,7 @@ async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[
     await writeNodeFiles(lab);
     await driver.prepare(lab, () => undefined);
   }
-  // The signal that reconnects a process would end one that is just starting, while a container has to run for it.
+  // Processes are reconnected before the start, because the signal would kill one that is still starting. Containers must run first.
   if (hasSupervisor) await reconnect();
   if (down.length > 0) await driver.start(lab, down);
   if (!hasSupervisor) await reconnect();

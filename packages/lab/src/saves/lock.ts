@@ -5,13 +5,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { hasCode } from '../files.ts';
 
 const TOUCH_MS = 1000;
-/** A holder in a container has no pid here. It counts as dead when it has not touched the file for this long. */
+/** The pid of a lock holder in a container cannot be checked. It counts as dead when it has not touched the file for this long. */
 const SILENCE_MS = 15_000;
 const POLL_MS = 50;
 
 /**
- * Waits until no other command or control service works with this folder of saves or images. `onWait` is called once if there is one.
- * RESET-3: one save or reset at a time, and one that was killed keeps no other from its turn.
+ * Locks this folder of saves or images against other commands and the control service. `onWait` is called once if it has to wait.
+ * RESET-3: one save or reset runs at a time, and a killed one never blocks the next.
  */
 export async function takeTurn(folder: string, onWait?: () => void): Promise<AsyncDisposable> {
   const path = join(folder, '.lock');

@@ -1,4 +1,4 @@
-/** Finds out whether a lab's store works, and rebuilds it from a save if it does not. */
+/** Checks whether a lab's etcd works, and rebuilds it from a save if it does not. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,10 +12,10 @@ import { SaveFolder } from './save-folder.ts';
 import { StoreCopy } from './store-copy.ts';
 import { type StoreGateway, StoreRefusal } from './store-gateway.ts';
 
-/** A store whose members all run, and that has not answered after this time, counts as broken. */
+/** etcd counts as broken if all its members are running and it has not responded within this time. */
 const ANSWER_MS = 30_000;
 const POLL_MS = 100;
-/** A store that cannot be read may have got far beyond every revision that is known of it, also by restores of backups. */
+/** An unreadable etcd may have been far ahead of its last known revision, for example after a backup was restored. */
 const REVISIONS_BEYOND = 100_000_000_000;
 
 /** The file `.renewal` beside the saves. Until `isDone`, some members may have the new data and others the old. */
@@ -39,7 +39,7 @@ async function lastRenewal(lab: OpenLab): Promise<Renewal | undefined> {
 const noteRenewal = (lab: OpenLab, renewal: Renewal) =>
   replaceFile(renewalFile(lab), JSON.stringify(renewal), { flush: true });
 
-/** Waits until every member of the store answers. Returns what is wrong if they do not, or if the store takes no writes. */
+/** Waits until every etcd member responds. Returns the problem if one does not, or if etcd rejects writes. */
 export async function findEtcdProblem(lab: OpenLab, store: StoreGateway): Promise<string | undefined> {
   if ((await lastRenewal(lab))?.isDone === false)
     return 'an earlier reset was interrupted while rebuilding it';
@@ -57,7 +57,7 @@ export async function findEtcdProblem(lab: OpenLab, store: StoreGateway): Promis
   };
   for (const untilMs = performance.now() + ANSWER_MS; ; await delay(POLL_MS)) {
     try {
-      // The members of a store outside the lab are not ours to bring back, so one of them is enough.
+      // kubelab cannot repair the members of an external etcd, so one responding member is enough.
       await Promise.all((members.length === 0 ? [await store.connect()] : store.urls).map(check));
       return undefined;
     } catch (error) {
@@ -70,10 +70,10 @@ export async function findEtcdProblem(lab: OpenLab, store: StoreGateway): Promis
 }
 
 /**
- * Kills the members that write to the store, and gives the store's members new data with the saved objects. The caller starts them again.
- * Pods and nodes stay as the old store has them, so that the reset which follows ends the pods that differ and no others. Returns false if
- * no member could tell them.
- * The new store's revisions lie beyond all that a client may have seen, and those before count as compacted.
+ * Kills etcd and its clients, and replaces the data of the etcd members with the saved objects. The caller restarts them.
+ * Pods and nodes are carried over from the old data, so that the following reset only terminates the pods that differ. Returns false if no
+ * member could provide them.
+ * The new revisions are higher than any that a client may have seen, and all earlier ones count as compacted.
  */
 export async function renewStore(
   lab: OpenLab,
@@ -91,7 +91,7 @@ export async function renewStore(
   const remains = last?.isDone === false ? undefined : await remainsOf(store);
   const afterRevision =
     Math.max(saved.revision, last?.revision ?? 0, remains?.revision ?? 0) + REVISIONS_BEYOND;
-  // Events need a lease of the store, which the reset gets for them.
+  // Events need an etcd lease, so the reset writes them later.
   const replaced = remains === undefined ? [EVENTS] : [EVENTS, PODS, NODES];
   const objects = [...saved.objects].filter(([key]) => !replaced.some((prefix) => key.startsWith(prefix)));
   const keys = [...objects, ...(remains?.objects ?? [])].map(([key, { value }]) => ({
@@ -111,7 +111,7 @@ export async function renewStore(
   return remains !== undefined;
 }
 
-/** The pods and nodes of the member that has got furthest. It answers for itself without a quorum, and when it is full. */
+/** Reads the pods and nodes from the member with the highest revision. Serializable reads work without a quorum, and when etcd is full. */
 async function remainsOf(store: StoreGateway): Promise<StoreCopy | undefined> {
   const reading = store.urls.map(async (url) => {
     const copy = new StoreCopy({ ask: (path, body) => store.askMember(url, path, body) });
@@ -121,6 +121,6 @@ async function remainsOf(store: StoreGateway): Promise<StoreCopy | undefined> {
   const copies = (await Promise.allSettled(reading)).flatMap((one) =>
     one.status === 'fulfilled' ? [one.value] : [],
   );
-  // A member that has lost its data and begun alone knows no node.
+  // A member that has lost its data and started empty has no nodes, and is skipped.
   return copies.filter(({ objects }) => objects.size > 0).toSorted((a, b) => b.revision - a.revision)[0];
 }

@@ -21,7 +21,7 @@ export interface ResetLabOptions {
   readonly restartsPods: boolean;
   readonly waitMs: number;
   readonly tell: (line: string) => void;
-  /** Absent: the current state is not saved first. */
+  /** If absent, the current state is not saved first. */
   readonly undo?: UndoOptions | undefined;
 }
 
@@ -60,7 +60,7 @@ export async function resetLab(
   const putBack = async () => {
     const removed = removedNodes(lab, save);
     if (removed.length > 0) {
-      // A node that finds its Node takes the pod network that it had.
+      // The Node objects are restored first, so that the nodes get their former pod CIDRs.
       await store.write(removed.map((name) => ({ key: NODES + name, ...saved.get(NODES + name) })));
       lab = await withRemovedNodes(lab, save);
       revived.push(...(await labSite(lab).revive()));
@@ -86,7 +86,7 @@ export async function resetLab(
     lab = await withoutLaterNodes(lab, save);
     if (fault !== undefined) await renew(fault);
     const outcome = await putBack().catch(async (error: unknown) => {
-      // A store that is nearly full has no room for the revisions of the reset.
+      // If etcd is nearly full, it has no room for the reset's writes.
       if (!(error instanceof StoreRefusal && error.message.includes('space exceeded'))) throw error;
       await renew(error.message);
       return putBack();
@@ -97,7 +97,9 @@ export async function resetLab(
   });
 }
 
-/** A list is answered once an API server's cache has the reset's writes, so the caller's next request meets no webhook that is gone. */
+/**
+ * Waits for a list request, which returns once the API server's cache has the reset's writes. Deleted webhooks are then no longer called.
+ */
 async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
   for (const untilMs = performance.now() + waitMs; ; await delay(50)) {
     const failure = await readApiText(lab, '/api/v1/namespaces?limit=1').then(() => undefined, errorMessage);

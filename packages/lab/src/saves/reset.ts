@@ -41,7 +41,7 @@ export interface ResetOptions {
   readonly site: Site;
   readonly store: StoreGateway;
   readonly saved: Objects;
-  /** Absent: the files of claims stay as they are. */
+  /** If absent, volume data is not restored. */
   readonly files?: VolumeRestore;
   /** The members that were brought back for this reset, which began at `sinceMs`. */
   readonly revived: readonly Revived[];
@@ -55,20 +55,20 @@ export interface ResetOutcome {
   readonly objectCount: number;
   readonly startedPodCount: number;
   readonly volumeCount: number;
-  /** The keys that a client changed again each time they were put back. */
+  /** The keys that a client changed again each time they were restored. */
   readonly contested: readonly string[];
 }
 
 const ROUNDS_MAX = 5;
 const EVENT_SECONDS = 3600;
-/** Events come by the thousand and no cache depends on them, so they share revisions. */
+/** There may be thousands of Events and no cache depends on them, so they are written in batches. */
 const EVENTS_AT_ONCE = 100;
 const POLL_MS_MAX = 250;
 const ENDPOINTS_MS = 30_000;
 
 /**
- * Brings the objects and the files of claims back, through a store that works. It only compares what is with what was, so a reset that is
- * killed at any point is finished by the next.
+ * Restores the objects and the volume data through a working etcd. It only compares the current state with the saved one, so the next reset
+ * completes one that was killed at any point.
  */
 export class Reset {
   readonly #options: ResetOptions;
@@ -76,12 +76,12 @@ export class Reset {
   readonly #restart = new Set<string>();
   readonly #created = new Set<string>();
   readonly #changed = new Set<string>();
-  /** The pods that have ended and whose Leases have not been released yet. */
+  /** The terminated pods whose Leases have not been released yet. */
   readonly #ended = new Set<string>();
   #nodes: ReadonlySet<string> = new Set();
   /** The revision of etcd before the first write of this reset. */
   #firstRevision: number | undefined;
-  /** Set while the controllers are down: starts them again. */
+  /** Restarts the controllers. It is set while they are down. */
   #release: (() => Promise<void>) | undefined;
 
   constructor(options: ResetOptions) {
@@ -96,7 +96,7 @@ export class Reset {
     const { site, saved, revived, restartsPods } = this.#options;
     await logFault(dirname(site.saves.path), 'reset', []);
     this.#nodes = new Set(Object.keys(await site.nodes()));
-    // The containers of a node that was down have ended, whatever the store still says.
+    // The containers of a node that was down are gone, whatever the pods' status says.
     const wereDown = new Set(revived.flatMap(({ name, wasDown }) => (wasDown ? [name] : [])));
     for (const key of podsWhere(
       saved,
@@ -116,7 +116,7 @@ export class Reset {
     }
   }
 
-  /** Waits until the pods that started again are as Ready as they were, and their Services lead to them. */
+  /** Waits until the recreated pods that were Ready in the save are Ready again, and are endpoints of their Services. */
   async settled(): Promise<void> {
     const { saved } = this.#options;
     const { objects } = this.#live;
@@ -135,7 +135,7 @@ export class Reset {
     );
     const hasIp = (pod: string, ip: string) =>
       podOf(objects.get(pod))?.status?.podIPs?.some((each) => each.ip === ip);
-    // A client may have changed a Service again by now, so the end of this wait is no failure.
+    // A timeout is not an error, because a client may have changed a Service in the meantime.
     for (
       const untilMs = performance.now() + ENDPOINTS_MS;
       wanted.length > 0 && performance.now() < untilMs;
@@ -147,7 +147,7 @@ export class Reset {
     }
   }
 
-  /** Puts back all objects but the pods that have to start, and ends the pods that have to go. Returns what differed. */
+  /** Restores all objects except the pods that have to start, and terminates the pods that differ. Returns the differences. */
   async #clear(beforePods?: () => Promise<void>): Promise<Differences> {
     const { store } = this.#options;
     let found = await this.#compare();
@@ -167,7 +167,7 @@ export class Reset {
     return found;
   }
 
-  /** Marks the objects that these changes delete. */
+  /** Sets a deletion timestamp on the objects that these changes delete. */
   async #markDeleted(changes: readonly Change[]): Promise<void> {
     const { store } = this.#options;
     const keys = changes.flatMap(({ key, value }) => (value === undefined ? [key] : []));
@@ -183,8 +183,8 @@ export class Reset {
   }
 
   /**
-   * Controllers would act on a cluster that is half put back, and they remember that a uid is gone for good. So they begin anew afterwards.
-   * A scheduler only has something to spoil if the save has a pod without a node.
+   * Stops the controllers during the reset. They would act on a half-restored cluster, and they remember deleted uids. The scheduler only
+   * has to stop if the save contains an unscheduled pod.
    */
   async #holdControllers(): Promise<void> {
     const { site, store, saved } = this.#options;
@@ -195,7 +195,7 @@ export class Reset {
     await store.write(elected.map((kind) => ({ key: `${LEASES}kube-system/kube-${kind}` })));
   }
 
-  /** Waits for the nodes that were brought back, because their pods would be evicted if the controllers came first. */
+  /** Waits for the restarted nodes, because their pods would be evicted if the controllers started first. */
   async #awaitNodes(): Promise<void> {
     const { saved, revived, sinceMs } = this.#options;
     const nodes = revived.filter(({ name }) => saved.has(NODES + name));
@@ -226,13 +226,13 @@ export class Reset {
         await files.swap(changed);
         return handles.size;
       }
-      // Until they have ended, these pods may change further volumes.
+      // These pods may change other volumes until they have terminated, so the comparison is repeated.
       for (const key of users) this.#restart.add(key);
       await this.#clear();
     }
   }
 
-  /** Creates the pods, and compares again until nothing differs: API servers, kubelets and users' operators have gone on meanwhile. */
+  /** Creates the pods, and repeats the comparison until nothing differs, because API servers, kubelets and operators keep writing. */
   async #converge(): Promise<string[]> {
     for (let round = 1; ; round++) {
       const found = await this.#clear();
@@ -256,14 +256,14 @@ export class Reset {
       ? await store.ask<{ readonly ID: string }>('lease/grant', { TTL: EVENT_SECONDS })
       : undefined;
     while (changes.length > 0) {
-      // A hundred events of the usual size fit into one request. A large one goes alone.
+      // A hundred Events of normal size fit into one request. A large Event is sent on its own.
       const large = changes.slice(0, EVENTS_AT_ONCE).findIndex(({ value = '' }) => value.length > 8192);
       const some = changes.splice(0, large < 0 ? EVENTS_AT_ONCE : Math.max(1, large));
       await store.ask('kv/txn', { success: some.map((change) => operationOf(change, lease?.ID)) });
     }
   }
 
-  /** Polls until `missing` names nothing. */
+  /** Polls until `missing` returns an empty list. */
   async #until(problem: string, missing: () => Promise<readonly string[]>): Promise<void> {
     const { waitMs } = this.#options;
     const startMs = performance.now();

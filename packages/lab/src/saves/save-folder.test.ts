@@ -23,7 +23,7 @@ const facts = (value: string) => ({
 });
 const noFiles = () => Promise.resolve({});
 
-test('SAVE-1 a save that fails leaves the earlier one of its name, and one that succeeds leaves nothing of it', async (t) => {
+test('SAVE-1 a failed save keeps the previous save of that name, and a successful one replaces it completely', async (t) => {
   const folder = await newFolder(t);
   await folder.write(facts('YQ=='), noFiles);
   await assert.rejects(
@@ -36,7 +36,7 @@ test('SAVE-1 a save that fails leaves the earlier one of its name, and one that 
   assert.deepEqual(await readdir(folder.path), [data, 'one.json']);
 });
 
-test('a save of a newer format, one that is damaged, and one that names other folders are refused', async (t) => {
+test('rejects a save that has a newer format, is damaged, or refers to other folders', async (t) => {
   const folder = await newFolder(t);
   const save = await folder.write(facts('YQ=='), noFiles);
   const readAs = async (text: string) => {
@@ -69,7 +69,7 @@ test('a save of a newer format, one that is damaged, and one that names other fo
   await assert.rejects(folder.objectsOf(save), /the save "one" is damaged/);
 });
 
-test('a name is no path, flag or markup, and the number of saves has a limit', async (t) => {
+test('rejects names that look like paths, flags or markup, and limits the number of saves', async (t) => {
   for (const name of [
     '',
     '..',
@@ -92,7 +92,7 @@ test('a name is no path, flag or markup, and the number of saves has a limit', a
   await folder.write({ ...facts(''), name: 'before-reset', isUndo: true }, noFiles);
 });
 
-test('RESET-3 a second turn begins when the first has ended, and at once if its process is dead', async (t) => {
+test('RESET-3 the lock is granted when its holder releases it, or immediately if the holder is dead', async (t) => {
   const { path } = await newFolder(t);
   await writeFile(join(path, '.lock'), `${spawnSync('true').pid} ${hostname()}`);
   const first = await takeTurn(path, () => assert.fail('it waits for a dead process'));
@@ -114,7 +114,7 @@ test('the data of a save whose file is damaged survives other saves, until that 
   assert.deepEqual(await readdir(folder.path), []);
 });
 
-test('a truncated, changed or missing archive is found, also in a save without checksums', {
+test('detects a truncated, changed or missing archive, even in a save without checksums', {
   skip: process.platform !== 'linux',
 }, async (t) => {
   const folder = await newFolder(t);

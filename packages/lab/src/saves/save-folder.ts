@@ -11,7 +11,7 @@ import type { NodeSettings } from '../core/settings.ts';
 import { archiveOf, type DigestsByPlace } from './claim-files.ts';
 import type { Objects } from './core/objects.ts';
 
-/** The name of the save that a new lab gets by itself. */
+/** The name of the save that is made automatically for a new lab. */
 export const FIRST_READY = 'first-ready';
 /** The name of the save that undoes the last reset. */
 export const BEFORE_RESET = 'before-reset';
@@ -39,7 +39,7 @@ export type SaveContents = Pick<Save, 'name' | 'revision' | 'nodes' | 'isUndo'> 
   readonly objects: Objects;
 };
 
-/** Names become names of files, also where those ignore case. */
+/** Names are lowercase, because they become file names and some file systems ignore case. */
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
 const DATA = /^[0-9a-f-]{36}$/;
 const OBJECTS = 'objects.json.gz';
@@ -47,9 +47,9 @@ const OBJECTS_BYTES_MAX = 400 << 20;
 const SAVES_MAX = 100;
 
 /**
- * The saves of a lab. They lie in its folder of images, which the control service of every driver reaches and a backup holds. Whoever
- * changes them has taken a turn (`lock.ts`).
- * SAVE-1: a save is there whole or not at all, because the file that names its data is written last and renamed into place.
+ * The saves of a lab. They are in its images folder, which the control service can access and backups include. Callers must hold the lock
+ * from `lock.ts` to change them.
+ * SAVE-1: saves are atomic, because the file that refers to a save's data is written last and renamed into place.
  */
 export class SaveFolder {
   readonly path: string;
@@ -65,7 +65,7 @@ export class SaveFolder {
       .filter((name) => NAME.test(name));
   }
 
-  /** Throws an error with one sentence if there is no such save, or this version cannot read it. */
+  /** Throws if there is no such save, or if this version cannot read it. */
   async read(name: string): Promise<Save> {
     await this.#require(name);
     const save = await this.#parse(name);
@@ -250,7 +250,7 @@ export function requireSaveName(name: string): void {
   );
 }
 
-/** A save may come from a backup, and names of folders and members are derived from it. */
+/** Validates a save strictly, because it may come from a backup, and folder and member names are derived from it. */
 function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is Save {
   const isTable = (table: unknown): table is object =>
     typeof table === 'object' && table !== null && Object.values(table).every((row) => row instanceof Object);

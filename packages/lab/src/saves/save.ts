@@ -11,32 +11,32 @@ import { StoreGateway } from './store-gateway.ts';
 import type { Place } from './volume-archive.ts';
 
 const NAMESPACES = '/registry/namespaces/';
-/** The controller that installs them may be turned off. */
+/** The timeout for the Gateway API's CRDs. The controller that installs them may be turned off. */
 const GATEWAYS_MS = 15_000;
 const POLL_MS = 50;
 const NODES_POLL_MS = 250;
 const RETRY_MS = 1000;
 
-/** Saves the objects of one revision, the list of nodes, and then the files of claims. Of the members only the store has to run. */
+/** Saves the objects of one revision, the list of nodes, and then the volume data. Only etcd has to be running. */
 export async function saveLab(site: Site, name: string, onWait?: () => void): Promise<Save> {
   requireSaveName(name);
   await using _turn = await takeTurn(site.saves.path, onWait);
   return await writeState(site, { ...(await readState(site)), name }, await site.places());
 }
 
-/** Makes the save that `reset` takes without a name. */
+/** Makes the save that `reset` uses by default. */
 export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<void> {
   await using _turn = await takeTurn(site.saves.path);
-  // After a failure there is no second try, which would save a lab that has been used.
+  // A failed save is not retried, because the lab may have been used by then.
   await site.saves.setFirstDue(false);
   if (hasGateways) await gatewaysInstalled(site);
   const state = await readState(site);
-  // Looking at the nodes takes time, and a new lab has no volumes. One whose first `up` was interrupted may have been used since.
+  // Checking the nodes takes time, so it is skipped without volumes. A lab whose first `up` was interrupted may already have some.
   const places = under(VOLUMES, state.objects).length === 0 ? [] : await site.places();
   await writeState(site, { ...state, name: FIRST_READY }, places);
 }
 
-/** The kinds of the Gateway API come when the first node is Ready. Without them in the save, each reset would have them installed anew. */
+/** The Gateway API's CRDs are installed when the first node is Ready. If the save lacked them, every reset would reinstall them. */
 async function gatewaysInstalled(site: Site): Promise<void> {
   using store = new StoreGateway(await site.access());
   await store.connect();

@@ -1,4 +1,4 @@
-/** Makes a lab's nodes those of a save. Each function returns the lab with its new plan. */
+/** Adds and removes nodes so that a lab has the same nodes as a save. */
 import { describeLab } from '../core/description.ts';
 import { nodeNumber } from '../core/node-names.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';

@@ -2,13 +2,13 @@ import { REGISTRY, type Stored } from './core/objects.ts';
 import { keyBytes, keyText, type Ranged, type StoreGateway } from './store-gateway.ts';
 
 const VALUES_AT_ONCE = 100;
-/** The size of the values in base64. A save is read as one text, and V8's texts end at twice this. */
+/** The limit for all values, in base64. A save is read as one string, and V8's maximum string length is twice this. */
 const VALUES_BYTES_MAX = 256 << 20;
 
-/** A copy of the store's objects. Bringing it up to date reads all keys, but only the values that have changed. */
+/** A local copy of etcd's objects. An update reads all keys, but only the values that have changed. */
 export class StoreCopy {
   readonly objects = new Map<string, Stored>();
-  /** The store's revision at the last read. */
+  /** etcd's revision at the last read. */
   revision = 0;
   readonly #store: Pick<StoreGateway, 'ask'>;
   readonly #needsValue: (key: string) => boolean;
@@ -19,7 +19,7 @@ export class StoreCopy {
     this.#needsValue = needsValue;
   }
 
-  /** Reads the keys below a prefix that ends with a slash: as they are now, or were at a revision. */
+  /** Reads the keys below a prefix that ends with a slash, either now or at a past revision. */
   async read(prefix = REGISTRY, at: { readonly revision?: number; readonly serializable?: true } = {}) {
     const range = { key: keyBytes(prefix), range_end: keyBytes(`${prefix.slice(0, -1)}0`), keys_only: true };
     const { header, kvs = [] } = await this.#store.ask<Ranged>('kv/range', { ...range, ...at });
@@ -43,7 +43,7 @@ export class StoreCopy {
   }
 }
 
-/** Reads those of the keys that exist. */
+/** Reads the values of the keys that exist. */
 export async function* valuesOf(
   store: Pick<StoreGateway, 'ask'>,
   keys: readonly string[],

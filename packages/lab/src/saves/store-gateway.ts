@@ -29,20 +29,20 @@ export interface Ranged {
   readonly more?: boolean;
 }
 
-/** The store has understood the request and refuses it, so repeating it is useless. */
+/** etcd has rejected the request, so a retry is useless. */
 export class StoreRefusal extends Error {}
 
 const ANSWER_MS = 10_000;
-/** The time for a request with its repetitions, which is enough for the election of another leader. */
+/** The timeout for a request including its retries. It is long enough for a leader election. */
 const REQUEST_MS = 30_000;
 const RETRY_MS = 100;
 const REQUESTS_AT_ONCE = 8;
 
-/** Keys are bytes. Latin-1 gives each of them a text that leads back to it. */
+/** Keys are bytes. Latin-1 converts them to strings and back without loss. */
 export const keyBytes = (key: string) => Buffer.from(key, 'latin1').toString('base64');
 export const keyText = (bytes: string) => Buffer.from(bytes, 'base64').toString('latin1');
 
-/** A client of etcd's JSON gateway. The gRPC client takes longer to load than a save of a new lab takes. */
+/** A client for etcd's JSON gateway. Loading the gRPC client would take longer than saving a new lab. */
 export class StoreGateway implements Disposable {
   readonly urls: readonly string[];
   readonly #agent: Agent;
@@ -54,7 +54,7 @@ export class StoreGateway implements Disposable {
     this.#agent = new Agent({ keepAlive: true, maxSockets: REQUESTS_AT_ONCE, secureContext });
   }
 
-  /** Chooses the first member that can answer for the whole store. Throws if there is none now. */
+  /** Chooses the first member that has a quorum. Throws if there is none. */
   async connect(): Promise<string> {
     try {
       return (this.#url = await Promise.any(this.urls.map((url) => this.probe(url).then(() => url))));
@@ -69,7 +69,7 @@ export class StoreGateway implements Disposable {
     return this.askMember(url, 'kv/range', { key: keyBytes('/registry/health') });
   }
 
-  /** Asks until a member answers. All requests of saves and resets may be repeated. */
+  /** Retries until a member responds. All requests of saves and resets are idempotent. */
   async ask<T>(path: string, body: object): Promise<T> {
     for (const untilMs = performance.now() + REQUEST_MS; ; await delay(RETRY_MS)) {
       try {
@@ -81,7 +81,7 @@ export class StoreGateway implements Disposable {
     }
   }
 
-  /** Gives each change a revision of its own, so that a watch which breaks off can go on without a gap. */
+  /** Writes each change in its own revision, so that an interrupted watch can resume without missing events. */
   async write(changes: readonly Change[]): Promise<void> {
     const queue = changes.values();
     const work = async () => {
@@ -95,7 +95,7 @@ export class StoreGateway implements Disposable {
     await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
   }
 
-  /** Yields the messages of a streaming call, which the gateway sends as lines. `silenceMs` limits each pause. */
+  /** Yields the messages of a streaming call, which the gateway sends as lines. `silenceMs` is the idle timeout. */
   async *stream<T>(url: string, path: string, body: object, silenceMs: number): AsyncGenerator<T> {
     const response = await this.#send(url, path, body, silenceMs);
     try {

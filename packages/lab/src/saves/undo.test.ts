@@ -11,7 +11,7 @@ import type { Site } from './site.ts';
 import { withUndo } from './undo.ts';
 
 test('RESET-5 the saved undo survives failed resets, failed undos and resets that change nothing', async (t) => {
-  // An empty etcd. Its revision stands for the state of the lab.
+  // A fake, empty etcd. Its revision represents the state of the lab.
   let revision = 0;
   const etcd = createServer((_, response) => response.end(JSON.stringify({ header: { revision } })));
   await once(etcd.listen(0, '127.0.0.1'), 'listening');

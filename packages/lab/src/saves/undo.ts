@@ -12,9 +12,9 @@ import { BEFORE_RESET, type SaveFolder } from './save-folder.ts';
 import type { Site } from './site.ts';
 
 export interface UndoOptions {
-  /** Called if the state cannot be saved, with a sentence that says why. The reset continues unless it throws. */
+  /** Called with the reason if the state cannot be saved. The reset continues unless it throws. */
   readonly onFailure: (problem: string) => Promise<void>;
-  /** Gets a sentence if the state is not saved under the usual name, or the reset fails. */
+  /** Called with a message if the state is saved under another name, or if the reset fails. */
   readonly tell: (line: string) => void;
 }
 

@@ -6,16 +6,16 @@ import { text } from 'node:stream/consumers';
 
 /** A folder of volumes. */
 export interface Place {
-  /** Names the place in archives and messages: a node, or `shared`. */
+  /** The name in archives and messages: a node's name, or `shared`. */
   readonly name: string;
   readonly path: string;
-  /** The words before a command that make it run where the folder is. */
+  /** The prefix that runs a command where the folder is, such as `docker exec`. */
   readonly via: readonly string[];
   /** True if it is known to be empty, which saves starting a process. */
   readonly isEmpty?: boolean;
 }
 
-/** Writes these entries of the place to a new archive. */
+/** Writes these entries of the folder to a new archive. */
 export async function pack(place: Place, entries: readonly string[], file: string): Promise<void> {
   await using archive = await open(file, 'wx', 0o600);
   const words = ['tar', '--numeric-owner', ...EXACT.create, '-C', place.path, '-cf', '-'];
@@ -23,14 +23,14 @@ export async function pack(place: Place, entries: readonly string[], file: strin
   await archive.sync();
 }
 
-/** Extracts these entries, or all if none is named. Creates the place's folder if it is missing. */
+/** Extracts these entries, or all if the list is empty. Creates the folder if it is missing. */
 export async function unpack(place: Place, entries: readonly string[], file: string): Promise<void> {
   await using archive = await open(file);
   const script = 'mkdir -p "$0" && exec tar --numeric-owner -C "$0" -xpf - "$@"';
   await runAt(place, ['sh', '-c', script, place.path, ...EXACT.extract, ...entries], { input: archive });
 }
 
-/** Runs a command where the place is, and returns its output. */
+/** Runs a command where the folder is, and returns its output. */
 export async function runAt(
   place: Place,
   words: readonly string[],
@@ -48,9 +48,8 @@ export async function runAt(
   throw new Error(`volume data (${place.name}): ${serious ?? `exit ${code}`}`);
 }
 
-/** How GNU tar packs the files of claims, for backups and for saves. */
 const XATTRS = ['--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
-/** With these words it keeps holes and extended attributes. Labels of SELinux belong to the machine. */
+/** With these options GNU tar preserves sparse files and extended attributes, except SELinux labels, which are specific to the host. */
 export const EXACT = { create: ['--format=posix', '--sparse', ...XATTRS], extract: XATTRS } as const;
-/** Pods keep writing while their data is read. */
+/** Warnings of tar that are expected, because pods keep writing while their data is read. */
 export const HARMLESS = /changed as we read it|removed before we read it|File shrank by|socket ignored/;

@@ -13,7 +13,7 @@ export const SMALL_LAB: LabRequest = {
   nodeMemory: '4Gi',
 };
 
-/** Gives the usual ports and subnet 7, without a look at the machine. */
+/** Returns the default ports and subnet 7, without checking the machine. */
 export function testAllocator(): Allocator {
   let port = 20_000;
   return {

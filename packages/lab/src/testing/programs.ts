@@ -13,7 +13,7 @@ const VARIABLES = [
   'CONTAINER_HOST',
 ];
 
-/** For the time of the test, this process finds no other programs than these shell scripts. They may keep files in the returned folder. */
+/** Replaces PATH for the duration of the test, so that only these shell scripts are found. They may keep files in the returned folder. */
 export function onlyPrograms(t: TestContext, scripts: Readonly<Record<string, string>>): string {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-programs-'));
   for (const [name, script] of Object.entries(scripts))
@@ -31,7 +31,7 @@ export function onlyPrograms(t: TestContext, scripts: Readonly<Record<string, st
   return folder;
 }
 
-/** A command `docker` that gives these answers. */
+/** A fake `docker` command with this output. */
 export function dockerScript({ client, endpoint = '', version = '', info = '' }: EngineAnswers): string {
   const cases = Object.entries({ '--version': client, context: endpoint, version, info });
   return `case $1 in ${cases.map(([word, text]) => `${word}) echo '${text}';;`).join(' ')} esac`;

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { serveObjects } from '@kubelab/client/testing';
 
-test('a helper works and logs under its own name while others cannot start and are tried again', async (t) => {
+test('a helper runs and logs under its own name while the others fail to start and are retried', async (t) => {
   const services = [{ metadata: { name: 'web', namespace: 'default' }, spec: { clusterIP: '10.96.0.71' } }];
   const kubeconfig = await serveObjects(t, { services });
   const dns = [
@@ -17,7 +17,7 @@ test('a helper works and logs under its own name while others cannot start and a
     'secure-port=0',
     'upstream=127.0.0.1:1',
   ];
-  // The others lack their kubeconfigs, so they end before they touch the machine.
+  // The other helpers have no kubeconfig, so they fail before they change anything on the machine.
   const words = [join(import.meta.dirname, 'main.ts'), ...dns.map((word) => `--dns-arg=${word}`)];
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'ignore', 'pipe'] });
   try {

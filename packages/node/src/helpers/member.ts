@@ -27,8 +27,8 @@ const flags = {
 } as const satisfies FlagSpecs;
 
 /**
- * The three helpers of a node in one process, which saves the memory and the start of two. Each has its own identity, connection, port for
- * metrics and name in the log. They are apart from the node's first process, whose end would be that of all pods.
+ * Runs a node's kube-proxy, DNS and ingress controller in one process, to save memory and startup time. Each has its own identity,
+ * connection, metrics port and log name. They do not run in the node's first process, because its exit would kill all pods.
  */
 export const helpers: ComponentOptions<typeof flags> = {
   name: 'node-helpers',
@@ -43,7 +43,7 @@ export const helpers: ComponentOptions<typeof flags> = {
   },
 };
 
-/** A helper that cannot start, perhaps because a pod has its port, is tried again while the others work. */
+/** Retries a helper that cannot start, for example because a pod uses its port. The other helpers keep running. */
 async function startHelper<S extends FlagSpecs>(
   helper: ComponentOptions<S>,
   words: readonly string[],

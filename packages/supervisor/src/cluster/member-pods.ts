@@ -92,7 +92,7 @@ export class MemberPods {
     } catch (error) {
       this.#isStale = true;
       if (!this.#isTold && !this.#isStopped)
-        this.#options.log.info('the mirror pods of components are not created yet', {
+        this.#options.log.info('could not update the mirror pods of components; retrying', {
           err: errorMessage(error),
         });
       this.#isTold = true;
@@ -112,7 +112,7 @@ export class MemberPods {
       const before = pod?.status?.containerStatuses === undefined ? this.#statuses.get(name) : pod.status;
       if (pod !== undefined && !isSamePod(pod, wanted.pod)) {
         await this.#delete(name);
-        // `kubectl delete` waits for good if the pod is back before its watch has begun, so the next pass makes it.
+        // The pod is recreated in the next pass, because `kubectl delete` hangs if the pod reappears before its watch has started.
         if (pod.metadata.deletionTimestamp !== undefined) {
           this.#isStale = true;
           continue;

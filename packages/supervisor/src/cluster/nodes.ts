@@ -27,7 +27,7 @@ export function keepMarks(
     url,
     // The pause keeps a large lab from listing its nodes all the time.
     pauseMs: { min: 2000, max: 2000 },
-    failure: 'node labels and taints are not applied yet',
+    failure: 'could not apply node labels and taints; retrying',
     async apply(nodes: readonly MarkedNode[]) {
       const wanted = new Map(Object.entries(await marks()));
       for (const node of nodes) {
@@ -48,7 +48,7 @@ export function keepLinks(
   return followList(connection, {
     url: `${connection.server}/api/v1/namespaces/kube-system/configmaps?fieldSelector=${selector}`,
     pauseMs: { min: 500, max: 30_000 },
-    failure: 'links to other machines are not known yet',
+    failure: 'could not update the links to other machines; retrying',
     apply: ([found]: readonly { readonly data?: Record<string, string> }[]) => apply(parseLinks(found?.data)),
   });
 }

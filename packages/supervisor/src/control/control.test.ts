@@ -31,14 +31,14 @@ async function ask(identity: string, method: string, url: string): Promise<numbe
 }
 
 suite('control service', () => {
-  test('CTRL-1 nobody but the dashboard is served', async () => {
+  test('CTRL-1 serves only the dashboard', async () => {
     for (const identity of ['', 'system:node:node-1', 'kubernetes-admin'])
       for (const path of ['/v1/members/node-1/kill', '/v1/saves/one', '/v1/back/7'])
         assert.equal(await ask(identity, 'POST', path), 403);
     assert.deepEqual(done, []);
   });
 
-  test('CTRL-1 members of this lab are acted on, and by known operations only', async () => {
+  test('CTRL-1 accepts only known operations on members of this lab', async () => {
     assert.equal(await ask(DASHBOARD_USER, 'GET', '/v1/lab'), 200);
     assert.equal(await ask(DASHBOARD_USER, 'POST', '/v1/members/node-1/kill'), 200);
     assert.equal(await ask(DASHBOARD_USER, 'POST', '/v1/members/other/kill'), 409);
@@ -47,7 +47,7 @@ suite('control service', () => {
     assert.deepEqual(done, ['kill node-1']);
   });
 
-  test('API servers read the usage of members as that of pods, and operate on none', async () => {
+  test('API servers can read the usage of members as pods, but cannot operate on members', async () => {
     const apiServer = 'kube-apiserver-kubelet-client';
     assert.equal(await ask(apiServer, 'GET', '/stats/summary'), 200);
     assert.equal(await ask(apiServer, 'POST', '/v1/members/node-1/kill'), 404);

@@ -3,7 +3,7 @@ import { cpuSeconds, descendants, type ProcessEntry, residentBytes } from '@kube
 import type { ShownMember, Usage } from '@kubelab/lab';
 import { podsOfMember } from '../core/member-pods.ts';
 
-/** What a member uses, under the name of the pod that represents it. */
+/** A member's resource usage, under the name of the pod that represents it. */
 export interface MemberUsage {
   readonly pod: string;
   readonly container: string;
@@ -11,10 +11,10 @@ export interface MemberUsage {
   readonly memoryBytes: number;
 }
 
-/** A member with the first of its processes. */
+/** A member and the pid of its main process. */
 export type MeasuredMember = ShownMember & { readonly pid: number };
 
-/** Shorter times would say little about a process that works in bursts. */
+/** A shorter window would be misleading for a process that works in bursts. */
 const WINDOW_MS = 5000;
 const FIRST_MS = 1000;
 
@@ -26,7 +26,7 @@ interface Sample {
 /** Measures the members that are processes of this machine, between one request and the next. */
 export class MemberMeter {
   readonly #clock: Clock;
-  /** By process: two samples, the older one first. */
+  /** The two most recent samples of each process, the older one first. */
   readonly #samples = new Map<number, readonly [Sample, Sample]>();
 
   constructor(clock: Clock) {
@@ -45,7 +45,7 @@ export class MemberMeter {
     return found.flat();
   }
 
-  /** The usage since the newest sample that is old enough. The first time there is none, so a new one is awaited. */
+  /** The usage since the newest sample that is old enough. The first call has no such sample, so it waits and takes a second one. */
   async #usageOf(pid: number): Promise<Omit<Usage, 'members'> | undefined> {
     const known = this.#samples.get(pid);
     const first = known?.[0] ?? (await this.#sample(pid));
@@ -70,7 +70,7 @@ export class MemberMeter {
   }
 }
 
-/** The process of a node's kube-proxy and DNS is the only one with their flags, whichever file it was started from. */
+/** Recognizes the process that runs a node's kube-proxy and DNS by its flags, because the path of its main file varies. */
 function isHelpers({ words }: ProcessEntry): boolean {
   return words.some((word) => word.startsWith('--kube-proxy-arg='));
 }
@@ -88,7 +88,7 @@ export function usageOfPods(found: readonly Usage[]): MemberUsage[] {
   });
 }
 
-/** Answers as a kubelet does at `/stats/summary`, without the node. */
+/** Builds the response of a kubelet's `/stats/summary`, without the node's own figures. */
 export function usageSummary(found: readonly MemberUsage[], time: string): object {
   return {
     node: {},

@@ -16,7 +16,7 @@ import { logRequestOf } from '../core/member-log.ts';
 import { type MemberUsage, usageSummary } from './member-usage.ts';
 import { sendMemberLog } from './serve-member-log.ts';
 
-/** The status that a member of the store reports. It contains no stored data. */
+/** The status that an etcd member reports. It contains no stored data. */
 export interface StoreStatus {
   readonly id: string;
   readonly leader: string;
@@ -43,7 +43,7 @@ export interface LabControl {
   read(): Promise<ControlledLab>;
   /** Throws an error with a readable sentence if the operation is not possible. */
   operate(member: string, operation: Operation): Promise<void>;
-  /** The last entries of a store member's log, in the format of the store. With `since`, also the entries of the revisions since then. */
+  /** The last entries of an etcd member's Raft log. With `since`, it also returns the entries of all later revisions. */
   log?(member: string, since: number): Promise<unknown>;
   /** The log of the member that this pod represents. For a node it is the log of one of its processes. */
   podLog?(podName: string): Promise<PodLog | undefined>;

@@ -9,7 +9,7 @@ import type { StoreStatus } from './serve.ts';
 
 /** A member that takes longer to answer is shown without its status. */
 const ANSWER_MS = 700;
-/** It has to search its log for the revisions of a trace. */
+/** The timeout for searching the Raft log for the revisions of a trace. */
 const SEARCH_MS = 5000;
 
 /** etcd's JSON gateway sends numbers as text and leaves out zeros. */
@@ -24,8 +24,8 @@ interface StatusJson {
 }
 
 /**
- * Reads the status of the store's members from their JSON gateway, because a gRPC client would be too large for the supervisor. Connections
- * are reused and closed when idle.
+ * Reads the status of the etcd members from their JSON gateway, because a gRPC client would use too much memory in the supervisor.
+ * Connections are reused, and closed when idle.
  */
 export class StoreReader {
   readonly #open: () => Promise<StoreAccess>;
@@ -48,7 +48,7 @@ export class StoreReader {
     );
   }
 
-  /** Reads a member's report on its Raft state and the end of its log, and unless `since` is 0 the entries of the revisions since. */
+  /** Reads a member's Raft state and the end of its log. Unless `since` is 0, it also reads the entries of all later revisions. */
   log(name: string, since: number): Promise<unknown> {
     return this.#ask(name, `/debug/raft?since=${since}`, undefined, since > 0 ? SEARCH_MS : ANSWER_MS);
   }
@@ -78,7 +78,7 @@ export class StoreReader {
   }
 }
 
-/** Access to the store of a lab on this machine, as its administrator. */
+/** The admin credentials and URLs of a local lab's etcd. */
 export async function storeOfFolder({ folder, plan }: DriverLab): Promise<StoreAccess> {
   const [ca = '', cert = '', key = ''] = await Promise.all(
     ['ca.crt', 'admin.crt', 'admin.key'].map((file) => readFile(join(folder.path, 'pki/etcd', file), 'utf8')),

@@ -67,7 +67,7 @@ export function supervisedLab(folder: LabFolder, clock: Clock): RunningLab {
       const { members, hasPodNetwork } = describeLab(lab.plan);
       return meter.measure(
         members.flatMap((member) => {
-          // Static pods are measured by their kubelet. Of a node, only kube-proxy and DNS are measured.
+          // Static pods are measured by their kubelet. For a node, only kube-proxy and DNS are measured.
           const isMeasured = member.runsAs === 'process' && (member.kind !== 'node' || hasPodNetwork);
           const pid = states.get(member.name)?.pid;
           return isMeasured && pid !== undefined ? [{ ...member, pid }] : [];

@@ -27,7 +27,7 @@ function planned(driver: DriverName) {
 
 const podsOf = (driver: DriverName) => memberPods(planned(driver), (member) => `/lab/${member}`);
 
-suite('pods that stand for members', () => {
+suite('pods that represent members', () => {
   test('there is one for each member of the control plane, and two for each node that has containers', () => {
     const names = podsOf('netns').map(({ pod }) => pod.metadata.name);
     assert.deepEqual(names.toSorted(), [
@@ -45,7 +45,7 @@ suite('pods that stand for members', () => {
     assert.deepEqual(dns?.pod.metadata.labels, { 'k8s-app': 'kube-dns' });
   });
 
-  test('each names a node: its own, or that of the control plane, which is no Node', () => {
+  test('node components name their node, and control plane pods name a node that has no Node object', () => {
     const nodes = Object.fromEntries(
       podsOf('netns').map(({ pod }) => [pod.metadata.name, pod.spec.nodeName]),
     );
@@ -55,7 +55,7 @@ suite('pods that stand for members', () => {
     assert.ok(pod && isMemberPod(pod as unknown as Pod) && isMirrorPod(pod as unknown as Pod));
   });
 
-  test('a pod whose labels somebody has changed, or that is being deleted, is not the same any more', () => {
+  test('a pod no longer matches if its labels were changed or it is being deleted', () => {
     const [wanted] = podsOf('netns');
     assert.ok(wanted);
     assert.ok(isSamePod(structuredClone(wanted.pod), wanted.pod));
@@ -66,7 +66,7 @@ suite('pods that stand for members', () => {
     assert.ok(!isSamePod(changed, wanted.pod));
   });
 
-  test('MEMBERS-1 the status follows the process: running, paused, killed, and back with a restart', () => {
+  test('MEMBERS-1 the status follows the process: running, paused, killed and restarted', () => {
     const wanted = podsOf('netns').find(({ member }) => member.kind === 'scheduler');
     assert.ok(wanted);
     let nowMs = Date.UTC(2026, 0, 1);
@@ -94,7 +94,7 @@ suite('pods that stand for members', () => {
     assert.equal(status?.containerStatuses?.[0]?.lastState?.terminated?.exitCode, 1);
   });
 
-  test('a member that was down before anybody looked has never ended', () => {
+  test('a member that was already down when first observed has no terminated state', () => {
     const [wanted] = podsOf('netns');
     assert.ok(wanted);
     const status = memberPodStatus(wanted, undefined, undefined, 0);

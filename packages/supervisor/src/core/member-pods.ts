@@ -1,18 +1,17 @@
 /**
- * The pods in `kube-system` that represent the lab's members, as mirror pods represent the control plane of kubeadm. Pure.
- *
- * A node's kube-proxy and DNS are on that node. The control plane runs beside the nodes and survives each of them, so its pods name a place
- * that is not a Node. As mirror pods they are passed over by `kubectl drain`, and they tolerate whatever befalls a node.
+ * The pods in `kube-system` that represent the lab's members, as mirror pods represent kubeadm's control plane. Pure.
+ * A node's kube-proxy and DNS are bound to that node. The control plane runs outside the nodes, so its pods name a node that has no Node
+ * object. All of them are mirror pods, which `kubectl drain` skips, and they tolerate every NoExecute taint.
  */
 import { rfc3339 } from '@kubelab/component-base';
 import type { ShownMember } from '@kubelab/lab';
 import { describeLab, type LabPlan, memberCommand, type MemberKind } from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 
-/** The name of `@kubelab/api`, which the supervisor does not load. As it never changes, it also serves to select these pods. */
+/** The scheduler name of these pods, which also selects them. It is copied from `@kubelab/api`, which the supervisor does not load. */
 export const MEMBERS_SCHEDULER = 'kubelab-members';
 
-/** The node name of the control plane's pods. Programs take a pod without a node name for one that waits to be scheduled. */
+/** The node name of the control plane's pods. Without one, tools would treat them as unscheduled. */
 const CONTROL_PLANE = 'control-plane';
 
 export interface MemberPod {
@@ -141,7 +140,7 @@ function podNameOf(component: string, { kind, name, index }: ShownMember): strin
   return `${component}-${kind === 'node' ? name : index}`;
 }
 
-/** The member that a pod represents, and for a node also which of its processes. */
+/** Finds the member that a pod represents. For a node, it also returns which component the pod is. */
 export function memberOfPod<M extends ShownMember>(
   members: readonly M[],
   podName: string,
@@ -155,7 +154,7 @@ export function memberOfPod<M extends ShownMember>(
 
 /** Whether the existing pod still matches the wanted one. Most fields of a pod cannot be changed, so otherwise it is replaced. */
 export function isSamePod(found: MemberPod, wanted: MemberPod): boolean {
-  // A deleted pod waits for the end of its containers, which no kubelet will report.
+  // A terminating pod would wait forever, because no kubelet reports that its containers have stopped.
   return found.metadata.deletionTimestamp === undefined && identityOf(found) === identityOf(wanted);
 }
 
@@ -165,8 +164,8 @@ function identityOf({ metadata, spec }: MemberPod): string {
 }
 
 /**
- * The pod's status, derived from its member's process and the previous status.
- * MEMBERS-1: as long as the process is the same and in the same state, so is the status.
+ * Derives the pod's status from its member's process and the previous status.
+ * MEMBERS-1: the status does not change as long as the process and its state stay the same.
  */
 export function memberPodStatus(
   { member, pod }: WantedPod,
@@ -243,7 +242,7 @@ function containerStatus(
   return { ...rest, state: { terminated: ended }, lastState: old?.lastState ?? {} };
 }
 
-/** How the container's last process ended. Undefined when there was none. */
+/** The terminated state of the container's last process. Undefined if there was none. */
 function endOf(old: MemberContainerStatus, how: string | undefined, now: string): Terminated | undefined {
   if (old.containerID === undefined) return undefined;
   const known =
@@ -259,14 +258,14 @@ function endOf(old: MemberContainerStatus, how: string | undefined, now: string)
   };
 }
 
-/** Converts `exit 1` or a signal's name to an exit code as a shell does. An end that was not observed counts as a kill. */
+/** Converts `exit 1` or a signal name to an exit code, as a shell does. An exit that was not observed counts as SIGKILL. */
 function exitCodeOf(how = 'SIGKILL'): number {
   const code = /^exit (\d+)$/.exec(how)?.[1];
   if (code !== undefined) return Number(code);
   return how === 'SIGTERM' ? 143 : 137;
 }
 
-/** Whether the status has to be written. A change of times alone is no reason. */
+/** Whether the status has to be written. Changed timestamps alone do not count. */
 export function hasStateChanged(before: MemberPodStatus | undefined, status: MemberPodStatus): boolean {
   return stateText(before) !== stateText(status);
 }

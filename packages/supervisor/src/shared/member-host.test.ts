@@ -9,7 +9,7 @@ import { type ComponentContext, type FlagSpecs, realClock } from '@kubelab/compo
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { MemberHost } from './member-host.ts';
 
-/** Two members in this process. Each echoes on a port that it never closes, ticks, and logs when it stops. */
+/** Two members in this process. Each runs an echo server that it never closes and a timer, and logs when it stops. */
 async function twoMembers(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-host-'));
   const seen = new Map<string, { port: number; ticks: number; context: ComponentContext<FlagSpecs> }>();
@@ -40,7 +40,7 @@ async function twoMembers(t: TestContext) {
   return { host, a: await start('a'), b: await start('b') };
 }
 
-/** A connection whose `echo` resolves with whether an answer came before its end. */
+/** A connection whose `echo` resolves with whether a reply arrived before it closed. */
 function open(port: number) {
   const socket = connect(port, '127.0.0.1').on('error', () => undefined);
   const closed = new Promise<false>((resolve) => socket.once('close', () => resolve(false)));
@@ -57,7 +57,7 @@ async function ticksPass(own: { ticks: number }): Promise<void> {
 }
 
 suite('members that share a process', () => {
-  test('SHARE-1 a cut closes the connections of one member and refuses new ones', async (t) => {
+  test('SHARE-1 a cut closes the connections of one member, and refuses new ones', async (t) => {
     const { host, a, b } = await twoMembers(t);
     const [toA, toB] = [a.open(), b.open()];
     assert.deepEqual([await toA.echo(), await toB.echo()], [true, true]);
@@ -70,7 +70,7 @@ suite('members that share a process', () => {
     assert.equal(await a.open().echo(), true);
   });
 
-  test('SHARE-1 a pause holds back the timers and answers of one member until it is resumed', async (t) => {
+  test('SHARE-1 a pause suspends the timers and responses of one member until it is resumed', async (t) => {
     const { a, b } = await twoMembers(t);
     a.running.pause();
     const { ticks } = a.own;
@@ -83,7 +83,7 @@ suite('members that share a process', () => {
     await ticksPass(a.own);
   });
 
-  test('SHARE-2 a killed member says nothing more and leaves no timer and no port', async (t) => {
+  test('SHARE-2 a killed member sends and logs nothing, and leaves no timers or open ports', async (t) => {
     const { a, b } = await twoMembers(t);
     a.running.signal('SIGKILL');
     assert.equal(await a.running.ended, 'SIGKILL');
@@ -95,7 +95,7 @@ suite('members that share a process', () => {
     successor.close();
   });
 
-  test('a fatal error ends its member alone, and a stop is orderly', async (t) => {
+  test('a fatal error stops only its own member, and a requested stop is graceful', async (t) => {
     const { a, b } = await twoMembers(t);
     a.own.context.fatal('lost the lease');
     assert.equal(await a.running.ended, 'exit 1');
@@ -107,7 +107,7 @@ suite('members that share a process', () => {
   });
 });
 
-test('members wait for the starts of the store and the API server, and can be killed meanwhile', async () => {
+test('members wait for etcd and the API server to start, and can be killed while waiting', async () => {
   const begun: string[] = [];
   const store = Promise.withResolvers<void>();
   const host = new MemberHost(new FakeClock(), (name, argv) => {
@@ -119,9 +119,9 @@ test('members wait for the starts of the store and the API server, and can be ki
   const killed = start('lb');
   killed.signal('SIGKILL');
   await killed.ended;
-  await eventually('the store has begun', () => begun.length > 0);
+  await eventually('etcd has started', () => begun.length > 0);
   assert.deepEqual(begun, ['etcd-lite']);
   store.resolve();
-  await eventually('the others have begun', () => begun.length > 2);
+  await eventually('the others have started', () => begun.length > 2);
   assert.deepEqual(begun, ['etcd-lite', 'apiserver', 'scheduler']);
 });

@@ -5,12 +5,12 @@ import type { EndSignal, RunningProcess, SharedSpec } from '@kubelab/lab/process
 import { MemberScope } from './member-scope.ts';
 import { loadProgram } from './programs.ts';
 
-/** The time that the parts of a member get for their stop, once it has crashed or was killed. */
+/** The timeout for cleaning up after a member has crashed or been killed. */
 const CLEAN_UP_MS = 3000;
 
-/** The store starts first, then the API servers, then all others. */
+/** etcd starts first, then the API servers, then all other members. */
 const EARLY = ['etcd-lite', 'apiserver'];
-/** A member waits this long for the starts of earlier ones, which may themselves wait for members that are down. */
+/** The timeout for waiting on earlier members, which may themselves be waiting for members that are down. */
 const TURN_MS = 10_000;
 
 /** Runs members in this process. To their process manager each of them looks like a process. */
@@ -31,7 +31,7 @@ export class MemberHost {
     return member;
   }
 
-  /** A first call that comes too early would cost its member a back-off, which is longer than the start that it has missed. */
+  /** Waits for the members that this one depends on. A failed first request would cause a backoff that is longer than this wait. */
   async #turnOf({ words: [component = ''] }: SharedSpec): Promise<void> {
     const earlier = EARLY.includes(component) ? EARLY.slice(0, EARLY.indexOf(component)) : EARLY;
     const awaited = [...this.#members].filter((member) => earlier.includes(member.component));
@@ -43,7 +43,7 @@ export class MemberHost {
     for (const member of this.#members) member.readCutFile();
   }
 
-  /** Follows SIGUSR2, and lets an uncaught error end only the member whose code threw it. `fatal` gets the errors of other code. */
+  /** Handles SIGUSR2, and makes an uncaught error stop only the member that threw it. Errors from other code go to `fatal`. */
   takeOverProcess(fatal: MemberScope['fatal']): void {
     process.on('SIGUSR2', () => this.readCutFiles());
     const end = (msg: string) => (err: unknown) => (MemberScope.current()?.fatal ?? fatal)(msg, err);
@@ -55,12 +55,12 @@ export class MemberHost {
 class HostedMember implements RunningProcess {
   readonly pid = process.pid;
   readonly component: string;
-  /** Resolves when the start is over, in whichever way. */
+  /** Resolves when the start has succeeded or failed. */
   readonly started: Promise<void>;
   readonly ended: Promise<string>;
   readonly #spec: SharedSpec;
   readonly #scope: MemberScope;
-  /** Resolves with the way in which the member ends, as soon as that is known. */
+  /** Resolves with the member's exit reason, as soon as that is known. */
   readonly #end = Promise.withResolvers<string>();
   #isEnding = false;
   #log: Logger;
@@ -77,7 +77,7 @@ class HostedMember implements RunningProcess {
       .run(() => this.#start(load, turn))
       .catch((err: unknown) => this.#fail('start failed', err));
     this.ended = this.#end.promise.then(async (how) => {
-      // A start that is under way may still add parts.
+      // A start that is still in progress may register more things to stop.
       const stopped = this.#scope.run(() =>
         Promise.all([this.#stopParts(), this.started.then(this.#stopParts)]),
       );
@@ -144,7 +144,7 @@ class HostedMember implements RunningProcess {
       try {
         if (!this.#isEnding) appendFileSync(this.#spec.logFile, line, { mode: 0o600 });
       } catch {
-        // A full disk is no reason to end a member.
+        // A full disk must not stop a member.
       }
     };
     return createLogger(component, isVerbose ? 'debug' : 'info', [{ write }]);

@@ -3,23 +3,23 @@ import type { Server, Socket } from 'node:net';
 import { type Clock, sleepOn, type Timer } from '@kubelab/component-base';
 import { guardSockets, type SocketGuard } from '@kubelab/component-base/cut-off';
 
-/** Tells whose code is running. Node hands it on to every callback and promise that the code makes. */
+/** Identifies the member whose code is running. Node propagates it to every callback and promise that the code creates. */
 const running = new AsyncLocalStorage<MemberScope>();
 // The guard belongs to the process, because it changes Node's own classes.
 let isGuarded = false;
 
 /**
- * The timers and the TCP sockets of one member in a shared process. It stands in for what the kernel does to a whole process.
- * SHARE-1: a fault of one member touches no timer and no socket of another.
+ * The timers and TCP sockets of one member in a shared process. It emulates what the kernel does when it pauses or kills a process.
+ * SHARE-1: a fault in one member does not affect another's timers or sockets.
  */
 export class MemberScope implements SocketGuard {
-  /** The member's clock. Its timers do not fire during a pause or after the end. */
+  /** The member's clock. Its timers do not fire while the member is paused or after it has exited. */
   readonly clock: Clock;
   readonly fatal: (msg: string, err?: unknown) => void;
   readonly #sockets = new Set<Socket>();
   readonly #servers = new Set<Server>();
   readonly #timers = new Set<Timer>();
-  /** What became due during the pause. Undefined while the member is not paused. */
+  /** The callbacks that became due during the pause. Undefined while the member is not paused. */
   #held: (() => void)[] | undefined;
   #isCut = false;
   #isClosed = false;
@@ -41,7 +41,7 @@ export class MemberScope implements SocketGuard {
     return running.getStore();
   }
 
-  /** Runs code of the member. Whatever that code opens, now or later, is the member's. */
+  /** Runs code as this member. Every socket and timer that the code creates, now or later, belongs to the member. */
   run<T>(code: () => T): T {
     return running.run(this, code);
   }
@@ -55,7 +55,7 @@ export class MemberScope implements SocketGuard {
     if (isCut) this.#disconnect();
   }
 
-  /** Open connections are closed, because Node reads those of HTTP/2 even when it is told not to. New ones get no answer. */
+  /** Open connections are closed, because Node keeps reading HTTP/2 sockets even when they are paused. New connections get no response. */
   pause(): void {
     this.#held ??= [];
     this.#disconnect();
@@ -67,7 +67,7 @@ export class MemberScope implements SocketGuard {
     for (const goOn of held) this.run(() => queueMicrotask(goOn));
   }
 
-  /** Takes away what the member has left behind, so that its successor finds the ports free. */
+  /** Closes the member's remaining servers and timers, so that its ports are free when it restarts. */
   close(): void {
     this.#isClosed = true;
     this.setCut(true);

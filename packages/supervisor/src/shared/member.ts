@@ -46,7 +46,7 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
         members.set(name, member);
         void member.ended.then((how) => {
           members.delete(name);
-          // Sending fails if the supervisor has died. The next one ends this process.
+          // Sending fails if the supervisor has died. The next supervisor then kills this process.
           process.send?.({ name, how } satisfies Ended, () => undefined);
         });
       } else if (order.op === 'pause' || order.op === 'resume') members.get(name)?.[order.op]();

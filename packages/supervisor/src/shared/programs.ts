@@ -1,10 +1,10 @@
 import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
 
 type Member = ComponentOptions<FlagSpecs>;
-/** Takes the function that the member wants to be called in place of SIGPWR. */
+/** Registers the function to call when the member would have received SIGPWR. */
 type OnShutdown = (listener: () => void) => void;
 
-// The kubelets of a process take turns with each other.
+// The kubelets of one process share a semaphore, so that only a few of them start at a time.
 let kubelets: ((onShutdown: OnShutdown) => Member) | undefined;
 
 /** The members that can share a process, by the first word of their command. Each is loaded when it is first needed. */
@@ -21,7 +21,7 @@ const MEMBERS: Readonly<Record<string, (onShutdown: OnShutdown) => Promise<Membe
   },
 };
 
-/** The member that a command starts, with its arguments. A hollow node is nothing but its kubelet. */
+/** Loads the member that a command starts, and returns it with its arguments. A hollow node consists only of its kubelet. */
 export async function loadProgram(
   component: string,
   argv: readonly string[],

@@ -7,16 +7,16 @@ import {
   spawnProcess,
 } from '@kubelab/lab/processes';
 
-/** A process that has not carried out a kill after this time hangs, and is killed with all its members. */
+/** If a shared process has not killed a member within this time, it is considered hung, and is killed with all its members. */
 const KILL_MS = 30_000;
 
 interface Shared {
   readonly process: ReturnType<typeof spawnProcess>;
-  /** For each member that runs: the function that announces its end. */
+  /** For each running member, the function that reports its exit. */
   readonly members: Map<string, (how: string) => void>;
 }
 
-/** The supervisor's side of the processes that members share. Such a process starts with its first member and ends with its last. */
+/** Manages shared processes for the supervisor. Such a process starts with its first member and exits after its last. */
 export class SharedProcesses {
   readonly #clock: Clock;
   readonly #running = new Map<string, Shared>();
@@ -66,12 +66,12 @@ export class SharedProcesses {
   }
 }
 
-/** What a supervisor tells a shared process about one of its members. */
+/** A message from the supervisor to a shared process about one of its members. */
 export type Order =
   | { readonly name: string; readonly op: 'start'; readonly spec: SharedSpec }
   | { readonly name: string; readonly op: EndSignal | 'pause' | 'resume' };
 
-/** What the process tells the supervisor: a member has ended, and how. */
+/** The message from a shared process when one of its members has exited. */
 export interface Ended {
   readonly name: string;
   readonly how: string;

@@ -10,17 +10,15 @@ import { sharedCommand, sharingWith } from './shared-container.ts';
 
 /** The folders inside every member's container. */
 export const CONTAINER_PATHS = { config: '/etc/kubelab', data: '/var/lib/kubelab' } as const;
-/** Every released image has a script at this path, and Compose goes on using an image that an earlier version built. */
+/** The script must stay at this path, because Compose keeps using images that earlier versions built. */
 const REAPER = '/kubelab/packages/cli/src/node/reap.sh';
 /** The script that starts kubelab in any of its images. */
 export const MEMBER = '/kubelab/images/member.sh';
 
-/**
- * The folder in a control-plane node's container with the files of the members that run as its pods. The pods have them at the same path.
- */
+/** The folders in a control-plane node's container that hold the files of its static pods. The pods mount them at the same paths. */
 export const HOSTED_PATHS = {
   config: (member: string) => `/etc/kubelab-members/${member}`,
-  /** Of the store's member. */
+  /** The data folder of the etcd member. */
   data: '/var/lib/etcd',
 } as const;
 const NODE_MANIFESTS = '/etc/kubernetes';
@@ -63,11 +61,9 @@ export function networkName(plan: LabPlan): string {
   return plan.compose?.network ?? `kubelab-${machineName(plan)}`;
 }
 
-/**
- * The additional privileges of a node's container. They are no more than an inner engine needs, and exclude setting the machine's clock.
- */
+/** The extra privileges of a node's container. They are the minimum that a nested engine needs, and do not allow setting the clock. */
 export const NODE_PRIVILEGES = {
-  // To run a command in a container of another user than root, runc opens that process's namespaces, which needs SYS_PTRACE.
+  // runc needs SYS_PTRACE to enter the namespaces of a container that does not run as root.
   capabilities: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'],
   // The inner engine calls mount and unshare. Read-only mounts of the container are made writable by its entry point.
   securityOptions: ['seccomp=unconfined', 'apparmor=unconfined'],
@@ -81,8 +77,8 @@ function deviceWords({ isPodman = false, isRootless = false }: ContainerContext)
 }
 
 /**
- * With SELinux a container may use neither the machine's folders nor the engine's socket. Relabelling would change the user's files, and
- * does not help with the socket. Engines without SELinux pass over this option.
+ * SELinux denies containers access to host folders and to the engine's socket. Relabelling would change the user's files, and does not help
+ * with the socket. Engines without SELinux ignore this option.
  */
 export const WITHOUT_SELINUX_LABEL = 'label=disable';
 
@@ -108,7 +104,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     labels.flatMap((label) => ['--label', label]),
     ['--network', networkName(plan)],
     sharing.flatMap((each) => ['--network-alias', each.name]),
-    // A container that ends by itself is restarted, but not one that was stopped or killed on request.
+    // The engine restarts a container that exits, unless it was stopped or killed on request.
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
     ['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
     sharing.flatMap((each) => ['--volume', `${context.config(each.name)}:${containerPaths(each).config}:ro`]),
@@ -146,7 +142,7 @@ export function containerPaths({ name, host, process }: MemberPlan): MemberPaths
   return process === undefined ? CONTAINER_PATHS : { ...CONTAINER_PATHS, config: HOSTED_PATHS.config(name) };
 }
 
-/** Of the members that share a container, only the store has data. */
+/** Among the members that share a container, only etcd has data. */
 function sharedWords(plan: LabPlan, members: readonly MemberPlan[], context: ContainerContext): string[] {
   const volumes = members.flatMap((each) => (each.kind === 'etcd' ? dataVolume(plan, each, context) : []));
   const commands = members.map(
@@ -194,13 +190,13 @@ function dataVolume(plan: LabPlan, member: MemberPlan, context: ContainerContext
   return volumeMount(dataVolumeName(plan, member), CONTAINER_PATHS.data, context.labels);
 }
 
-/** The words that mount a volume, which is made with these labels when it is missing. */
+/** The arguments that mount a volume. A missing volume is created with these labels. */
 export function volumeMount(source: string, target: string, labels: readonly string[]): string[] {
   const options = ['type=volume', `source=${source}`, `target=${target}`];
   return ['--mount', [...options, ...labels.map((label) => `volume-label=${label}`)].join(',')];
 }
 
-/** Limits a node to the resources that it declares. The CPU limit is a quota, because `--cpus` refuses more than the machine has. */
+/** Limits a node to its declared capacity. The CPU limit is a quota, because `--cpus` rejects more CPUs than the machine has. */
 export function nodeLimits(plan: LabPlan, member?: MemberPlan) {
   return {
     cpuPeriodUs: CPU_PERIOD_US,

@@ -51,7 +51,7 @@ suite('containers of a lab', () => {
     assert.ok(!spec('node-1').words.includes('--privileged'));
   });
 
-  test("a light lab's control plane is one container, without the engine's socket and with no port twice", () => {
+  test("a light lab's control plane is one container, without the engine's socket or duplicate ports", () => {
     const light = planLab({ ...request, light: true }, allocator);
     const shared = light.members.filter(({ process }) => process !== undefined);
     const { hash, words } = spec('etcd-1', {}, light);
@@ -69,7 +69,7 @@ suite('containers of a lab', () => {
     assert.throws(() => requireOwnContainers(light, shared), /etcd-1 shares its container/);
   });
 
-  test('every container carries the labels by which it is found again, and listens on loopback only', () => {
+  test("every container has the lab's labels, and publishes ports only on loopback", () => {
     for (const { name } of plan.members) {
       const text = spec(name).words.join(' ');
       for (const label of [...context.labels, `kubelab.member=${name}`])
@@ -79,7 +79,7 @@ suite('containers of a lab', () => {
     }
   });
 
-  test('a node gets what it declares and no more rights than an engine inside needs', () => {
+  test('a node is limited to its declared capacity, and gets only the privileges that a nested engine needs', () => {
     const text = spec('node-1').words.join(' ');
     assert.match(text, /--cpu-period 100000 --cpu-quota 50000 --memory 2147483648/);
     assert.deepEqual(
@@ -94,7 +94,7 @@ suite('containers of a lab', () => {
       assert.match(spec(name).words.join(' '), /--security-opt label=disable /, name);
   });
 
-  test("only the image server holds the engine's socket", () => {
+  test("only the image server mounts the engine's socket", () => {
     const holders = plan.members.filter(({ name }) => spec(name).words.join(' ').includes('docker.sock'));
     assert.deepEqual(
       holders.map(({ name }) => name),
@@ -102,7 +102,7 @@ suite('containers of a lab', () => {
     );
   });
 
-  test('a control-plane node is found by the names of the members that are its pods, also after a restoration', () => {
+  test('a control-plane node has the names of its static pods as network aliases, also after a restore', () => {
     const hosted = planLab({ ...request, controlPlanePods: true }, allocator);
     for (const lab of [hosted, relocatePlan(hosted, 'copy', allocator)]) {
       const text = spec('node-1', {}, lab).words.join(' ');
@@ -114,14 +114,14 @@ suite('containers of a lab', () => {
     }
   });
 
-  test('a container of another image or of other flags is known by its hash', () => {
+  test("a container's hash changes with its image and flags", () => {
     assert.equal(spec('etcd-1').hash, spec('etcd-1').hash);
     assert.notEqual(spec('etcd-1').hash, spec('etcd-1', { image: 'kubelab:2' }).hash);
     assert.notEqual(spec('etcd-1').hash, spec('node-1').hash);
   });
 });
 
-suite('what the engine says', () => {
+suite('errors from the engine', () => {
   const cases = [
     ['Cannot connect to the Docker daemon at unix:///x. Is the docker daemon running?', /start it/, true],
     ['failed to connect to the docker API at unix:///x; check if the path is correct', /start it/, true],
@@ -146,14 +146,14 @@ suite('what the engine says', () => {
     ['Error response from daemon: No such container: x', /^docker rm: No such container: x$/, false],
   ] as const;
   for (const [stderr, sentence, hasNoAnswer] of cases) {
-    test(`"${stderr.slice(0, 50)}…" becomes a sentence with a way out`, () => {
+    test(`explains "${stderr.slice(0, 50)}…" and suggests a fix`, () => {
       const error = explain(['rm', 'x'], new CommandError(['docker', 'rm', 'x'], 1, stderr));
       assert.match(error.message, sentence);
       assert.equal(error.hasNoAnswer, hasNoAnswer);
     });
   }
 
-  test('an engine that hangs is named as such', () => {
+  test('reports an engine that hangs', () => {
     const error = explain(['ps'], new CommandError(['docker', 'ps'], null, '', true));
     assert.match(error.message, /did not respond to "docker ps" within 60 s: restart it/);
   });

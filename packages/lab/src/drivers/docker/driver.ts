@@ -79,7 +79,7 @@ export class DockerDriver implements Driver {
 
   async start(lab: DriverLab, wanted: readonly MemberPlan[]): Promise<void> {
     const { folder, plan } = lab;
-    // Members that are pods start with their manifests, which their nodes look for.
+    // Static pods are started by writing their manifests.
     for (const member of wanted.filter(isHosted)) await placeManifest(lab, member);
     const members = wanted.filter((member) => !isHosted(member));
     await this.startContainers(lab, members);
@@ -183,7 +183,7 @@ export class DockerDriver implements Driver {
     const up = [...(await containersOf(plan)).values()].filter(({ state }) => state !== 'down');
     const paused = up.filter(({ state }) => state === 'paused');
     if (paused.length > 0) await docker('unpause', ...new Set(paused.map(({ id }) => id)));
-    // The store stops last, because members that write to it would otherwise wait in vain.
+    // etcd stops last, because members that write to it would otherwise hang during their shutdown.
     const stores = new Set(
       membersOf(plan, 'etcd').flatMap(
         (store) => store.host ?? sharingWith(plan, store).map(({ name }) => name),
@@ -306,12 +306,12 @@ export class DockerDriver implements Driver {
   }
 }
 
-/** A terminal in a container joins its two outputs and turns their line ends into CRLF, so it is given only if nothing is redirected. */
+/** A TTY merges stdout and stderr and converts line endings to CRLF, so it is only allocated if no stream is redirected. */
 function streamsFlag({ isHere = false }: TerminalOptions): string {
   return isHere && [0, 1, 2].every((stream) => isatty(stream)) ? '-it' : '-i';
 }
 
-/** Members log to stderr, and `docker logs` would pass that on to its own, past a pipe. */
+/** Members log to stderr. It is redirected to stdout here, so that the log can be piped. */
 function containerLog(plan: LabPlan, member: MemberPlan, options: readonly string[]): string[] {
   const words = ['docker', 'logs', ...options, containerName(plan, member)];
   if (member.process === undefined) return ['sh', '-c', 'exec "$@" 2>&1', 'sh', ...words];
@@ -357,7 +357,7 @@ async function startMember(
     if (container.spec === hash && (await tryDocker('start', container.id)) !== undefined) return;
     await docker('rm', '--force', '--volumes', container.id);
   }
-  // The image is built here. One of the same name in a registry would be somebody else's.
+  // The image is built locally. An image of the same name in a registry cannot be trusted.
   await docker('run', '--detach', '--pull=never', ...words);
 }
 

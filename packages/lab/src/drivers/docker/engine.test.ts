@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { onlyPrograms } from '../../testing/programs.ts';
 import { inspectContainers } from './engine.ts';
 
-/** An engine that knows no container whose id begins with 0, and says so in these words. */
+/** A fake engine that reports this error for any container id that starts with 0. */
 const engine = (words: string) => `shift 5; code=0
   for id; do case $id in 0*) echo '${words}' | sed "s/ID/$id/" >&2; code=1;; *) echo "line of $id";; esac; done
   exit $code`;
@@ -20,7 +20,7 @@ for (const words of [
   });
 }
 
-test('any other refusal of the engine is an error', async (t) => {
+test('throws any other error of the engine', async (t) => {
   onlyPrograms(t, { docker: engine('the layer of ID is damaged') });
   await assert.rejects(inspectContainers(['a1', '01'], ''), /the layer of 01 is damaged/);
 });

@@ -1,6 +1,6 @@
 import { CommandError, run } from '../../run.ts';
 
-/** An engine that has not answered by then is considered to hang. */
+/** An engine that does not respond within this time is considered hung. */
 const ANSWER_MS = 60_000;
 
 /** An error of the engine, in one sentence with a hint. */
@@ -24,7 +24,7 @@ export async function docker(...words: readonly string[]): Promise<string> {
   }
 }
 
-/** Like `docker`, but returns undefined if the engine refuses the command. */
+/** Like `docker`, but returns undefined if the engine rejects the command. */
 export async function tryDocker(...words: readonly string[]): Promise<string | undefined> {
   try {
     return await docker(...words);
@@ -35,8 +35,8 @@ export async function tryDocker(...words: readonly string[]): Promise<string | u
 }
 
 /**
- * Returns a line in that format for each container that still exists. One that was listed a moment ago may be gone: `docker compose run
- * --rm` removes its own, and `up` replaces a member's.
+ * Returns one line in the given format for each container that still exists. A container that was just listed may already be gone, because
+ * of `docker compose run --rm` or because `up` has replaced it.
  */
 export async function inspectContainers(ids: readonly string[], format: string): Promise<string[]> {
   if (ids.length === 0) return [];
@@ -53,7 +53,7 @@ export async function inspectContainers(ids: readonly string[], format: string):
 
 const AGAIN = 'then run the command again';
 
-/** Messages of the engine that people often meet, each with a sentence that helps. */
+/** Common errors of the engine, each with a message that says what to do. */
 const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?: boolean])[] = [
   [
     /permission denied.*(docker\.sock|daemon socket|docker API)/s,

@@ -24,7 +24,7 @@ const BUILT_TAG = /^kubelab:[0-9a-f]{12}$/;
 const NAME_FORMAT = '{{.Repository}}:{{.Tag}}';
 const LINES_SHOWN = 30;
 
-/** The folders of kubelab in the image: the one with everything that it imports, and its own folder beside npm's packages. */
+/** kubelab's folder in the image, including its dependencies, and the path of the start script. */
 export const IMAGE_PROGRAM = IS_CHECKOUT
   ? { folder: '/kubelab', start: '/kubelab/images/member.sh' }
   : { folder: '/opt/kubelab', start: '/opt/kubelab/node_modules/kubelab/images/member.sh' };
@@ -48,8 +48,8 @@ async function build(tell: (line: string) => void): Promise<string> {
   if ((await tryDocker('image', 'inspect', image)) !== undefined) return image;
   tell(`building the image ${image}`);
   await buildImage(image, tell);
-  // Images of earlier sources are removed. The engine keeps those that a container uses, and another checkout may be about to use one
-  // of the last hour.
+  // Removes outdated images. The engine keeps those that a container uses. Images from the last hour are kept too, because another checkout
+  // may be about to use them.
   const older = (await listImages(REPOSITORY, `${NAME_FORMAT}\t{{.CreatedSince}}`))
     .map((line) => line.split('\t'))
     .flatMap(([name = '', age = '']) =>

@@ -40,7 +40,7 @@ function volumesOf(plan: LabPlan): string[] {
   return [sharedVolumeName(plan), ...withData.map((member) => dataVolumeName(plan, member))];
 }
 
-/** Points the `docker` command at the engine that the lab has recorded, whichever is the user's default by now. */
+/** Points the `docker` command at the engine that the lab was created on, even if the user's default has changed. */
 export async function useEngineOf(folder: LabFolder): Promise<void> {
   const endpoint = await readFile(endpointFile(folder), 'utf8').catch(() => undefined);
   if (endpoint !== undefined) {

@@ -7,14 +7,14 @@ import type { LabFolder } from '../../folder/folder.ts';
 import { onlyPrograms } from '../../testing/programs.ts';
 import { ensureNetwork } from './network.ts';
 
-/** The MTUs of the way out, the engine and the lab's network, whether members run, and the option of the network that is made. */
+/** The MTUs of the default route, the engine and the lab's network, whether members run, and the expected option of the new network. */
 const cases = [
-  ['an ordinary line needs no option', 1500, '', undefined, false, ''],
-  ['large frames are not taken over', 9001, '9001', undefined, false, ''],
+  ['sets no option for the default MTU', 1500, '', undefined, false, ''],
+  ['does not use jumbo frames', 9001, '9001', undefined, false, ''],
   ['a VPN sets the MTU', 1420, '', undefined, false, '1420'],
-  ["the engine's own setting counts", 1500, '1300', undefined, false, '1300'],
-  ['a network that fits stays', 1500, '', '1420', false, undefined],
-  ['a stopped lab follows a VPN', 1420, '', '', false, '1420'],
+  ["respects the engine's MTU", 1500, '1300', undefined, false, '1300'],
+  ['keeps a network whose MTU is small enough', 1500, '', '1420', false, undefined],
+  ['a stopped lab adopts a VPN's MTU', 1420, '', '', false, '1420'],
   ['a running lab keeps its network', 1420, '', '', true, undefined],
 ] as const;
 

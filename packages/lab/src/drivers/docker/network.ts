@@ -7,12 +7,12 @@ import { docker, tryDocker } from './engine.ts';
 import { labLabels } from './objects.ts';
 
 export const MTU_OPTION = 'com.docker.network.driver.mtu';
-/** The kernel takes IPv6 off an interface with a smaller MTU. */
+/** The kernel disables IPv6 on an interface with a smaller MTU. */
 const IPV6_MTU_MIN = 1280;
-/** An address for documentation, which stands for the internet in a look-up of routes. No packet is sent to it. */
+/** An address from a documentation range, used to look up the default route. No packet is sent to it. */
 const EXAMPLE_ADDRESS = '198.51.100.1';
 
-/** Creates the lab's network. Its packets are no larger than the way out takes, because a tunnel drops larger ones without a word. */
+/** Creates the lab's network. Its MTU is at most that of the default route, because a tunnel silently drops larger packets. */
 export async function ensureNetwork(lab: DriverLab): Promise<void> {
   const network = networkName(lab.plan);
   const [present, ofEngine, wayOut] = await Promise.all([
@@ -29,7 +29,7 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
   await docker(
     'network',
     'create',
-    // The engine chooses the IPv4 network. It has none of IPv6 by itself unless it is a recent one.
+    // The engine chooses the IPv4 subnet, but only recent engines can choose an IPv6 one.
     ...(hasIpv6(lab.plan) ? ['--ipv6', '--subnet', memberCidrIpv6(lab.plan)] : []),
     ...(mtu < USUAL_MTU ? ['--opt', `${MTU_OPTION}=${mtu}`] : []),
     ...(await labLabels(lab)).flatMap((label) => ['--label', label]),
@@ -45,7 +45,7 @@ export async function networkMtu(name: string): Promise<number | undefined> {
   return text === undefined ? undefined : Number(text) || USUAL_MTU;
 }
 
-/** The interface by which this machine reaches the internet, and the largest packet on that route. Known on Linux only. */
+/** The interface and the MTU of this machine's default route. Only available on Linux. */
 export async function wayOutMtu(): Promise<{ readonly device: string; readonly mtu: number } | undefined> {
   const route = (await tryRun(['ip', 'route', 'get', EXAMPLE_ADDRESS])) ?? '';
   const device = /\bdev (\S+)/.exec(route)?.[1];

@@ -20,7 +20,7 @@ export const LABELS = {
   /** Labels of containers only: the member's name, and a hash of the container's arguments. */
   member: 'kubelab.member',
   spec: 'kubelab.spec',
-  /** Nodes of the control plane: the members that run as pods there. */
+  /** On control-plane nodes: the members that run there as static pods. */
   hosted: 'kubelab.hosted',
 } as const;
 
@@ -43,7 +43,7 @@ export interface LabObject {
   readonly labId: string;
 }
 
-/** The lab's id is derived from its certificates, which are made once: a later lab of the same name and folder has others. */
+/** The lab's id is a hash of its CA certificate, so a later lab with the same name and folder has a different id. */
 export async function labId(folder: LabFolder): Promise<string> {
   const authority = await readFile(join(folder.path, 'pki/ca.crt'));
   return createHash('sha256').update(authority).digest('hex').slice(0, 12);
@@ -93,12 +93,12 @@ export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void
   );
 }
 
-/** The image of the lab's containers, if it has any. After an update another one would have to be built first. */
+/** The image of the lab's containers, if there are any. Using it avoids building a new image after kubelab was updated. */
 export async function imageInUse(plan: LabPlan): Promise<string | undefined> {
   return (await tryDocker('inspect', '--format', '{{.Image}}', `${machineName(plan)}-images-1`))?.trim();
 }
 
-/** Removes all objects of this lab, or of a forgotten lab of the same name, and returns their number. */
+/** Removes all objects of this lab, or of an orphaned lab with the same name, and returns their number. */
 export async function removeObjects(folder: LabFolder): Promise<number> {
   const ours = (await allObjects()).filter(
     (object) => object.folder === folder.path || (object.lab === folder.name && isOurs(object, folder)),
@@ -118,8 +118,8 @@ function isOurs(object: LabObject, folder: LabFolder): boolean {
 }
 
 /**
- * Gives the lab's user what root in its containers has left in the lab's folder: an upload that a kill has interrupted, or folders below
- * `/etc/kubernetes` of a control-plane node. Only root can change an owner, and such a user is root only in a container.
+ * Gives the user ownership of files that containers have written to the lab's folder as root, such as an interrupted upload or a
+ * control-plane node's `/etc/kubernetes`. Only root can change owners, so this runs in a container.
  */
 export async function takeFilesBack({ path }: LabFolder, labImage: string | undefined): Promise<void> {
   const parts: string[] = [];

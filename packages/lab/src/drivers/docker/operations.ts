@@ -26,7 +26,7 @@ export async function operateContainer(
   if (operation === 'kill' && state === 'restarting') await docker('stop', '--time', '0', id);
 }
 
-/** Rules in a table of its own in the node's namespace. Pods of the node can still reach one another, but nothing can reach the node. */
+/** The nftables rules that isolate a node. Its pods can still reach each other, but no traffic enters or leaves the node. */
 const RULES =
   'add table inet kubelab_cut; delete table inet kubelab_cut; add table inet kubelab_cut; ' +
   'add chain inet kubelab_cut in { type filter hook prerouting priority -500; }; ' +
@@ -64,12 +64,12 @@ async function changeRules(container: string, rules: string): Promise<void> {
   const [state, image = ''] = found.trim().split(' ');
   if (state === 'running') await docker('exec', container, 'nft', rules);
   if (state !== 'paused') return;
-  // Nothing runs in a frozen container, so a second one enters its network.
+  // `docker exec` does not work in a paused container, so a second container joins its network namespace.
   const beside = ['--network', `container:${container}`, '--cap-add', 'NET_ADMIN', '--entrypoint', 'nft'];
   await docker('run', '--rm', ...beside, image, rules);
 }
 
-/** The engine refuses to connect or disconnect a container twice, and the other drivers do not. */
+/** The engine fails if a container is connected or disconnected twice, but drivers have to be idempotent. */
 async function isConnected(container: string, network: string): Promise<boolean> {
   const networks = await inspect(container, '{{json .NetworkSettings.Networks}}');
   return Object.hasOwn((JSON.parse(networks) as object | null) ?? {}, network);
@@ -80,8 +80,8 @@ function inspect(container: string, format: string): Promise<string> {
 }
 
 /**
- * Records which containers are cut off. The engine does not know it for a node, whose packets are dropped inside its container. The marks
- * are files in the lab's folder of images, which both the command line and the dashboard's control service can access.
+ * Records which containers are cut off. The engine does not know this for a node, whose packets are dropped inside its container. The
+ * marker files are in the lab's images folder, which both the command line and the control service can access.
  */
 export class CutMarks {
   readonly #folder: string;

@@ -27,7 +27,7 @@ const AS_JSON = ['--format', '{{json .}}'];
 
 export const THIS_HOST: Host = { platform: process.platform, release: release() };
 
-/** Asks the engine what it is. One that is waking up gets `waitMs`, and `tell` learns of a wait that a person would notice. */
+/** Identifies the engine. It waits up to `waitMs` for an engine that is starting, and calls `tell` if that takes noticeably long. */
 export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
   const client = await tryRun(['docker', '--version']);
   const hasPodman = (await missingTools(['podman'])).length === 0;
@@ -64,7 +64,7 @@ export async function discoverEngine(waitMs = ANSWER_MS, tell?: (line: string) =
     process.env.DOCKER_HOST = `unix://${socket}`;
     const other = await findEngine(waitMs, tell);
     if (obstacleOf(other) === undefined) return other;
-    // The user has started this engine, and so needs to know what it lacks.
+    // The user has started this engine, so its problem is the one to report.
     if (other.state === 'running' && other.mode === 'rootless') rejected ??= other;
   }
   delete process.env.DOCKER_HOST;
@@ -113,7 +113,7 @@ export async function engineEndpoint(): Promise<string | undefined> {
   return process.env.DOCKER_HOST || (await context())?.trim() || undefined;
 }
 
-/** Why this engine is refused, unless the user wants to try it. */
+/** Returns why this engine is unsupported, unless the user has turned the check off. */
 export function refusal(engine: Engine): Obstacle | undefined {
   return process.env[ANY_ENGINE] === '1' ? undefined : refusalOf(engine);
 }
@@ -123,13 +123,13 @@ export function obstacleOf(engine: Engine): Obstacle | undefined {
   return engine.state === 'running' || engine.state === 'podman' ? refusal(engine) : engine;
 }
 
-/** Whether an engine answers that this user may access, and that nodes can run in. */
+/** Whether there is an engine that responds, that this user may access, and that can run nodes. */
 export async function probeDocker(): Promise<Probe> {
   const obstacle = obstacleOf(await discoverEngine());
   return obstacle === undefined ? { ok: true } : { ok: false, why: obstacle.why };
 }
 
-/** The engine's socket for the image server, as the path is on the engine's own machine. */
+/** The socket path to mount into the image server. It is a path on the engine's own machine. */
 export async function engineSocket(): Promise<string> {
   if (process.env.DOCKER_SOCKET) return process.env.DOCKER_SOCKET;
   const isUsual = (await engineEndpoint()) === `unix://${USUAL_SOCKET}`;

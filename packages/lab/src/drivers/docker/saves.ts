@@ -7,7 +7,7 @@ import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from './contai
 import { docker, tryDocker } from './engine.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
-/** The words before a command that give it the volumes of a container, which need not run. */
+/** The prefix that runs a command with a container's volumes. The container need not be running. */
 async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
   if (isRunning) return ['docker', 'exec', '--interactive', container];
   const image = (await docker('inspect', '--type', 'container', '--format', '{{.Image}}', container)).trim();
@@ -36,9 +36,9 @@ export async function holdContainers(
 ): Promise<() => Promise<void>> {
   const [first] = containers;
   if (first === undefined) return () => Promise.resolve();
-  // `docker kill --signal` would end the container's restarts.
+  // `docker kill --signal` would disable the container's restart policy.
   const signal = (name: string) => docker('exec', first, 'sh', '-c', `kill -s ${name.slice('SIG'.length)} 1`);
-  // The engine refuses to kill a container that has just ended, and kills the others all the same.
+  // The command fails for a container that has just exited, but still kills the others.
   await (isShared ? signal(CONTROLLER_SIGNALS.kill) : tryDocker('kill', ...containers));
   return async () => {
     await Promise.all(

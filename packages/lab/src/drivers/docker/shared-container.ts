@@ -21,14 +21,14 @@ export function commandsIn([component, flag]: readonly string[]): MemberCommands
   return JSON.parse(flag.slice(FLAG.length)) as MemberCommands;
 }
 
-/** The members in the container of this one, which is among them. */
+/** All members in this member's container, including itself. */
 export function sharingWith(plan: LabPlan, member: MemberPlan): MemberPlan[] {
   return member.process === undefined
     ? [member]
     : plan.members.filter(({ process }) => process === member.process);
 }
 
-/** The engine only knows the container, and no supervisor is there to act on one member in it. */
+/** The engine can only act on the whole container, and there is no supervisor to act on a single member in it. */
 export function refuseAlone(member: string): never {
   throw new UsageError(
     `${member} shares its container with the whole control plane of this light lab, so it cannot be started or stopped separately`,
@@ -40,7 +40,7 @@ export function requireOwnContainers(plan: LabPlan, members: readonly MemberPlan
   for (const member of members) if (!describeMember(plan, member).canStopAlone) refuseAlone(member.name);
 }
 
-/** Filters the log that `words` print for the member with this command. A shared container has one member of each kind. */
+/** Wraps the log command `words` so that it prints only this component's lines. A shared container has one member of each kind. */
 export function onlyLinesOf([component]: readonly string[], words: readonly string[]): string[] {
   return ['sh', '-c', '"$@" 2>&1 | grep --line-buffered -F "$0"', `"component":"${component}"`, ...words];
 }

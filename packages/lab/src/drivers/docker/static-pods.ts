@@ -11,7 +11,7 @@ import { IMAGE_PROGRAM } from './image.ts';
 export async function placeManifest(lab: DriverLab, member: MemberPlan): Promise<void> {
   const config = HOSTED_PATHS.config(member.name);
   const words = memberCommand(lab.plan, member, { config, data: HOSTED_PATHS.data });
-  // The node has more than one address, and only it knows which of them the others know.
+  // The node has several addresses, and only its kubelet knows which one the cluster uses.
   if (member.kind === 'apiserver') words.push('--advertise-address=$(HOST_IP)');
   const manifest = memberManifest(lab.plan, member, {
     command: ['/bin/sh', IMAGE_PROGRAM.start, ...words],
@@ -33,7 +33,7 @@ export interface HostedProcess {
   readonly state: 'running' | 'paused';
 }
 
-/** By member; those that do not run are left out, and so are all of a node that is down. */
+/** Returns the processes by member name. Members that are not running are left out. */
 export async function hostedProcesses(
   node: string,
   members: readonly string[],
@@ -55,7 +55,7 @@ export async function signalHosted(node: string, member: string, signal: string)
   await docker('exec', node, 'kill', `-${signal}`, String(found.pid));
 }
 
-/** A manifest that is not where the kubelet looks for it ends its pod; moved back, it starts another. */
+/** Moving a manifest out of the kubelet's folder stops its pod, and moving it back starts a new one. */
 export async function moveManifest(
   node: string,
   kind: MemberKind,
@@ -64,6 +64,6 @@ export async function moveManifest(
   const file = `${componentOf(kind)}.json`;
   const places = [`/etc/kubernetes/manifests/${file}`, `/etc/kubernetes/${file}`];
   const [from = '', to = ''] = direction === 'away' ? places : places.toReversed();
-  // One that was moved already is where it should be.
+  // The manifest may already have been moved.
   await docker('exec', node, 'sh', '-c', '[ -e "$1" ] || mv "$0" "$1"', from, to);
 }

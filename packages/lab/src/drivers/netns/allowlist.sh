@@ -6,7 +6,7 @@
 program_folders='/bin /sbin /lib /lib32 /lib64 /libx32 /nix/store
   /usr/bin /usr/sbin /usr/lib /usr/lib32 /usr/lib64 /usr/libx32 /usr/libexec /usr/share /usr/include
   /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/lib64 /usr/local/libexec /usr/local/share'
-# These may be installed elsewhere. Only their files are shown then, not the folders around them.
+# These programs may be installed elsewhere. In that case only their files are exposed, not the folders around them.
 programs='containerd containerd-shim-runc-v2 crictl ctr docker docker-init docker-proxy dockerd kubectl runc'
 etc_files='alternatives apparmor apparmor.d ca-certificates/extracted crypto-policies debian_version ethertypes gai.conf host.conf hosts
   inputrc iproute2 ld.so.cache ld.so.conf ld.so.conf.d ld-musl-*.path localtime mime.types nsswitch.conf os-release pki/ca-trust/extracted

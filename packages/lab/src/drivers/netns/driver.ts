@@ -43,7 +43,7 @@ export class NetnsDriver extends ProcessDriver {
     await ensureAll(uplinkCommands(plan));
     await Promise.all(membersOf(plan, 'node').map((node) => ensureAll(nodeCommands(plan, node))));
     await prepareHosts(lab);
-    // Existing routes stay, because the supervisor may have led them through another node.
+    // Existing routes are kept, because the supervisor may have moved them to another node.
     await ensureAll(routeCommands(plan, membersOf(plan, 'node')[0], 'add'));
     await run(['nft', '-f', '-'], hostRules(plan));
     // firewalld has its own rules, which other rules cannot override.
@@ -55,7 +55,7 @@ export class NetnsDriver extends ProcessDriver {
     }
   }
 
-  /** Members that run as pods are started by their manifests on their nodes. */
+  /** Static pods are started by writing their manifests. */
   override async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
     for (const member of members.filter(({ host }) => host !== undefined))
       await placeManifest(lab, member, await this.#onHost(lab, member));
@@ -66,7 +66,7 @@ export class NetnsDriver extends ProcessDriver {
   override async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (member.host === undefined) return super.stop(lab, member);
     await removeManifest(lab, member, await this.#onHost(lab, member));
-    // Waits until the pod has ended, which takes the kubelet's next sync and the pod's grace period.
+    // Waits until the pod has stopped, which takes until the kubelet's next sync plus the pod's grace period.
     for (let tries = 0; tries < 100 && (await this.#pidOf(lab, member)) !== undefined; tries++)
       await delay(200);
   }
@@ -114,7 +114,7 @@ export class NetnsDriver extends ProcessDriver {
     if (pid !== undefined) process.kill(pid, signal);
   }
 
-  /** Returns a function that wraps a command so that it runs on the node of a member that is a pod. Undefined while that node is down. */
+  /** Returns a function that wraps a command to run on this static pod's node, or undefined while that node is down. */
   async #onHost(lab: DriverLab, member: MemberPlan): Promise<OnNode | undefined> {
     const node = findMember(lab.plan, member.host ?? '');
     const isUp = node !== undefined && (await super.status(lab)).get(node.name)?.state === 'running';
@@ -191,7 +191,7 @@ export class NetnsDriver extends ProcessDriver {
   async destroy(lab: DriverLab): Promise<void> {
     const { plan } = lab;
     await this.stopAll(lab);
-    // Earlier versions let labs of two homes have one name. What is on the machine then belongs to the other one.
+    // Earlier versions allowed labs with the same name in two home folders. The namespaces may then belong to the other lab.
     if (await isOfOtherLab(plan)) return;
     for (const node of membersOf(plan, 'node')) {
       await killRemainingProcesses(nodeNamespace(plan, node));
@@ -204,7 +204,7 @@ export class NetnsDriver extends ProcessDriver {
       for (const node of plan.members) await tryRun(['ip', 'netns', 'delete', nodeNamespace(plan, node)]);
       return;
     }
-    // The link is deleted by its end in the lab's own namespace, because another lab may use the name of the other end by now.
+    // The veth is deleted from inside the lab's namespace, because another lab may be using the name of its host end by now.
     await tryRun(['ip', '-n', networkNames(plan).switch, 'link', 'delete', 'host']);
     for (const namespace of namespacesOf(plan)) await tryRun(['ip', 'netns', 'delete', namespace]);
     for (const family of ['ip', 'ip6'])
@@ -234,7 +234,7 @@ async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
     linkOf(['ip', '-n', names.switch], 'host'),
     linkOf(['ip'], names.uplink),
   ]);
-  // A start that was interrupted has made no connection yet.
+  // An interrupted start may not have created the veth yet.
   if (inside === undefined) return false;
   return inside.link_index !== onHost?.ifindex || onHost?.link_index !== inside.ifindex;
 }
@@ -251,8 +251,8 @@ async function linkOf(ip: readonly string[], name: string): Promise<Link | undef
 }
 
 /**
- * Two labs of one name in different homes, both made by an earlier version, take turns: the one that starts makes the namespaces of the
- * stopped one anew.
+ * Earlier versions allowed labs with the same name in different home folders. Only one of them can run at a time, and it recreates the
+ * namespaces when it starts.
  */
 async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> {
   if (!(await isOfOtherLab(plan))) return;
@@ -268,7 +268,7 @@ async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> 
   for (const namespace of namespacesOf(plan)) await tryRun(['ip', 'netns', 'delete', namespace]);
 }
 
-/** Prepares the only node of a lab on another machine. */
+/** Prepares a node that joins a lab on another machine. */
 async function prepareRemoteNode(plan: LabPlan, node: MemberPlan, link: LinkEnd): Promise<void> {
   const namespace = nodeNamespace(plan, node);
   await ensureAll([['ip', 'netns', 'add', namespace]]);
@@ -287,13 +287,13 @@ async function ensureAll(commands: readonly (readonly string[])[]): Promise<void
   }
 }
 
-/** The machine keeps the devices of a node's block volumes until they are taken from their files. */
+/** The loop devices of a node's block volumes outlive the node unless they are detached. */
 async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void> {
   const data = lab.folder.data(node.name);
   const own = (await readdir(join(data, 'files')).catch(() => [])).map((name) => join(data, 'files', name));
   const listed = await tryRun(['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE']);
   for (const [, device = '', inode, file = ''] of listed?.matchAll(/^(\S+) +(\d+) +(.+?) *$/gm) ?? []) {
-    // Once the node has ended, the kernel only knows a file's path from the root of its mount.
+    // After the node has exited, the kernel reports a file's path relative to the root of its mount.
     const paths = [data, join(data, 'plugins'), ...own].map((folder) => join(folder, file));
     const found = await Promise.all(paths.map((path) => stat(path, { bigint: true }).catch(() => undefined)));
     if (file.startsWith(`${data}/`) || found.some((each) => String(each?.ino) === inode))
@@ -320,7 +320,7 @@ async function isMounted(path: string): Promise<boolean> {
   const seen = new Set<string>();
   for (const pid of await readdir('/proc')) {
     if (!/^\d+$/.test(pid)) continue;
-    // The process has ended.
+    // The process may have exited.
     const namespace = await readlink(`/proc/${pid}/ns/mnt`).catch(() => '');
     if (namespace === '' || seen.has(namespace)) continue;
     seen.add(namespace);
@@ -330,7 +330,7 @@ async function isMounted(path: string): Promise<boolean> {
   return false;
 }
 
-/** Ends processes that still use the namespace although their node is gone. Normally there are none. */
+/** Kills processes that still use the namespace although their node is gone. Normally there are none. */
 async function killRemainingProcesses(namespace: string): Promise<void> {
   const pids = await tryRun(['ip', 'netns', 'pids', namespace]);
   for (const pid of pids?.split('\n').filter(Boolean) ?? []) await tryRun(['kill', '-KILL', pid]);

@@ -35,7 +35,7 @@ export function keepHostRoutes(
   };
 }
 
-/** The node that the routes lead through now, as long as it is up, otherwise the first one that is. */
+/** Keeps the current node as long as it is up, and otherwise chooses the first one that is. */
 export function routeNode(
   nodes: readonly MemberPlan[],
   via: string,

@@ -1,12 +1,12 @@
 #!/bin/sh
-# First process of a node in namespaces: sets up what is the node's own, goes on as the node's reaper.
+# The first process of a node in namespaces. It sets up the node's environment, and then becomes its init process.
 # Usage: init.sh NAME CGROUP DATA HIDDEN COMMAND...
 name=$1; cgroup=$2; data=$3; hidden=$4; shift 4
 
 hostname "$name"
 mount --make-rprivate /
 
-# Name servers of the machine. systemd-resolved's own address answers on the machine only; it keeps the real ones beside.
+# Uses the host's name servers. The stub address of systemd-resolved only works on the host, so its upstream servers are used instead.
 names=/etc/resolv.conf
 if grep -q '^nameserver *127\.' "$names" && [ -f /run/systemd/resolve/resolv.conf ]; then
   names=/run/systemd/resolve/resolv.conf
@@ -16,11 +16,11 @@ target=$(readlink -f /etc/resolv.conf)
 
 . "$(dirname "$0")/own-files.sh"
 
-# A login or a unit of systemd names places in the machine's /run. runc would look for them in the node's, and fail every exec.
+# Login sessions and systemd units set these to paths in the host's /run. They do not exist in the node, so every runc exec would fail.
 unset XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS NOTIFY_SOCKET
 [ -d "${TMPDIR:-}" ] || unset TMPDIR
 
-# /etc/resolv.conf often leads below /run, which is empty now.
+# /etc/resolv.conf is often a link into /run, which is now empty.
 case "$target" in
   /run/*)
     mkdir -p "${target%/*}"
@@ -32,8 +32,8 @@ case "$target" in
     fi ;;
 esac
 
-# Processes in the root cgroup have one share of the CPU each (or each session has), and so has the whole cgroup of the lab's nodes. On a
-# busy machine all nodes together would get as little as one member of the control plane, and would be taken for dead.
+# In the root cgroup, each process or session gets the same CPU share as the whole cgroup of the lab's nodes. Without a higher weight, the
+# nodes would starve on a busy machine and become NotReady.
 lab_cgroup=${cgroup%/*}
 share_cpu() { # file, weight of one node, greatest weight
   weight=0
@@ -42,7 +42,7 @@ share_cpu() { # file, weight of one node, greatest weight
 }
 is_in_root() { grep -Eq "$1" /proc/self/cgroup; }
 
-# Into the node's cgroup, so that limits, pause and kill hold for everything on it.
+# Moves into the node's cgroup, so that limits, pause and kill apply to everything on the node.
 if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
   mkdir -p "/sys/fs/cgroup/$cgroup/init"
   in_root=$(is_in_root '^0::/$' && echo yes)

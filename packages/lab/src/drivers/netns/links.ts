@@ -1,6 +1,6 @@
 /**
- * Links between the lab's bridge and nodes on other machines: one VXLAN device at each end, which carries the frames of this node only. So
- * the lab's network is a star, and a node elsewhere has an address in it like any other.
+ * Links between the lab's bridge and nodes on other machines. Each link has a VXLAN device at both ends and carries the traffic of one
+ * node. The lab's network is therefore a star, in which a remote node has an address like any other node.
  */
 import type { NodeLink } from '../../core/joining.ts';
 import type { LabPlan } from '../../core/plan.ts';
@@ -9,7 +9,7 @@ import { networkNames } from './network.ts';
 
 /** The port that Linux and flannel use. Firewalls between the machines have to let it through. */
 const VXLAN_PORT = '8472';
-/** The frames of the lab's other nodes are as large. A packet that gets too long on its way is sent in parts. */
+/** The same MTU as the lab's other nodes. Packets that become too large when encapsulated are fragmented. */
 const MTU = '1500';
 
 export interface LinkEnd {
@@ -20,7 +20,7 @@ export interface LinkEnd {
 
 const deviceOf = (vni: number) => `kubelab${vni}`;
 
-/** The device is made in this machine's network, through which its packets go on, and is then moved. */
+/** The device is created in the host's network namespace, which then carries its encapsulated packets, and is moved afterwards. */
 export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, name: string): Promise<void> {
   if ((await tryRun(['ip', '-n', namespace, 'link', 'show', name])) !== undefined) return;
   const device = deviceOf(vni);
@@ -42,7 +42,7 @@ export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, na
   if (name !== device) await run(['ip', '-n', namespace, 'link', 'set', device, 'name', name]);
 }
 
-/** Makes the lab's ends of exactly these links, as ports of its bridge. */
+/** Creates the lab's end of each link as a port of its bridge, and deletes all other links. */
 export async function applyLinks(plan: LabPlan, links: readonly NodeLink[]): Promise<void> {
   const { switch: bridge } = networkNames(plan);
   const shown = await run(['ip', '-n', bridge, '-j', 'link', 'show', 'type', 'vxlan']);

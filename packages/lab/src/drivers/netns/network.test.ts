@@ -17,7 +17,7 @@ const allocate: Allocator = {
 const size = { nodes: 1, etcd: 1, apiservers: 1, nodeCpu: '4', nodeMemory: '4Gi' };
 const plan = planLab({ name: 'lab', driver: 'netns', timings: 'lab', ...size }, allocate);
 
-test('a firewall of the host lets nodes through to the API servers and to the outside, by rules that are known as the lab’s', () => {
+test("the host's firewall lets nodes reach the API servers and the internet, with rules labelled as the lab's", () => {
   const rules = forwardRules(plan);
   assert.deepEqual(
     rules.map(([chain, direction]) => [chain, direction]),
@@ -30,7 +30,7 @@ test('a firewall of the host lets nodes through to the API servers and to the ou
   assert.ok(rules.every((words) => words.includes('kubelab_lab')));
 });
 
-test('the host reaches pods and Services by a node, and never by its default route', () => {
+test('the host reaches pods and Services through a node, never through its default route', () => {
   const routes = routeCommands(plan, membersOf(plan, 'node')[0], 'replace').map((words) => words.join(' '));
   assert.deepEqual(
     routes.map((route) => /replace (\S+) via 10\.89\.7\.101 dev kubelab7 /.exec(route)?.[1]),
@@ -38,7 +38,7 @@ test('the host reaches pods and Services by a node, and never by its default rou
   );
 });
 
-test('the routes stay with their node while it is up, and then move to another one', () => {
+test('the routes keep their node while it is up, and then fail over to another one', () => {
   const nodes = membersOf(
     planLab({ name: 'lab', driver: 'netns', timings: 'lab', ...size, nodes: 3 }, allocate),
     'node',

@@ -35,7 +35,7 @@ export function nodeNamespace(plan: LabPlan, node: MemberPlan): string {
   return `kubelab-${machineName(plan)}-${node.name}`;
 }
 
-/** The input of one `ip -batch` that creates the bridge and the host's interface to it. */
+/** The commands that create the bridge and the host's interface to it. */
 export function uplinkCommands(plan: LabPlan): string[][] {
   const names = networkNames(plan);
   const gateway = hostAddress(plan, 1);
@@ -79,7 +79,7 @@ export function nodeCommands(plan: LabPlan, node: MemberPlan): string[][] {
   ];
 }
 
-/** Gives `eth0` in the node's namespace its addresses and the way out. */
+/** Sets the addresses and the default route of `eth0` in the node's namespace. */
 export function addressCommands(plan: LabPlan, node: MemberPlan): string[][] {
   const inNode = ['-n', nodeNamespace(plan, node)];
   const gateway = hostAddress(plan, 1);
@@ -135,7 +135,7 @@ export function hostRules(plan: LabPlan): string {
     '    type filter hook input priority -150;',
     `    ${family} daddr ${cidr} jump inbound`,
     '  }',
-    // Both ends of a connection learn the size that the way out takes, because a tunnel drops larger packets without a word.
+    // Clamps the TCP MSS to the route's MTU in both directions, because a tunnel silently drops larger packets.
     '  chain forward {',
     '    type filter hook forward priority -150;',
     ...['saddr', 'daddr'].map(

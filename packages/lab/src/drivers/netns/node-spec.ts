@@ -17,8 +17,8 @@ export function nodeCgroup(lab: DriverLab, node: MemberPlan): string {
 }
 
 /**
- * A node as a set of namespaces: network (created before), process, mount and host name, with a root of its own. When its first process
- * dies, the kernel ends all the others.
+ * Runs a node in its own network, PID, mount and UTS namespaces, with its own root file system. The network namespace already exists. When
+ * the node's first process exits, the kernel kills all the others.
  */
 export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const { folder, plan } = lab;

@@ -1,22 +1,22 @@
 #!/bin/sh
-# Part of init.sh, in a mount namespace of the node: gives it a root of its own. That shows the machine's files, and keeps what is written
-# to them with the node's data. Needs $name and $data; $hidden is empty for a node that may see the whole folder of its lab.
-# $KUBELAB_MOUNTS has the paths of the machine that the node may write to, one a line. They wait in /run/kubelab/mounts for their places.
-# $KUBELAB_BUNDLES is a folder that the machine changes while the node runs, which an overlay would not show.
-# If $KUBELAB_ALLOWED is set, the node sees only the machine's programs: see allowlist.sh.
+# Sourced by init.sh in the node's mount namespace. It gives the node its own root file system: an overlay of the host's files, whose
+# changes are stored with the node's data. Needs $name and $data. $hidden is empty if the node may see its lab's whole folder.
+# $KUBELAB_MOUNTS lists the host paths that the node may write to, one per line. They are staged in /run/kubelab/mounts.
+# $KUBELAB_BUNDLES is a folder that the host changes while the node runs. An overlay would not show those changes.
+# If $KUBELAB_ALLOWED is set, the node sees only the host's programs: see allowlist.sh.
 
 must() { "$@" || { echo "error: cannot set up the node's own file system: $* failed" >&2; exit 1; }; }
 
 must mkdir -p "$data/stage" "$data/files" "$data/etc/kubernetes"
 lab=$(readlink -f "$data/../..")
-# The machine's file systems as "type path", parents first. Those of the kernel and of engines' containers are no files to show.
+# The host's file systems as "type path", parents first. Kernel file systems and the mounts of containers are skipped.
 file_systems=$(
   sed -E 's/^([^ ]+ ){4}([^ ]+) .* - ([^ ]+) .*/\3 \2/; s/\\/\\0/g' /proc/self/mountinfo |
     grep -Ev '^(autofs|nsfs) | /(etc)?$| /(proc|sys|dev|run|var/lib/(docker|containerd|containers|kubelet))(/|$)' |
     LC_ALL=C sort -u -k 2
 )
 
-# Overlays are made from this folder, because their options cannot hold paths with a comma or a colon.
+# Overlays use paths relative to this folder, because mount options cannot contain a comma or a colon.
 started_in=$PWD
 scripts=$(readlink -f "$(dirname "$0")")
 must mount -t tmpfs -o mode=700 tmpfs "$data/stage"
@@ -45,7 +45,7 @@ overlay() { # folder of the machine, folder for what is written, place
 }
 bind_read_only() { mount --bind "$1" "root$1" && mount -o remount,bind,ro "root$1"; }
 
-# Some file systems cannot keep the changes of an overlay: NFS, or the overlay that a container's files are.
+# Some file systems cannot be the upper layer of an overlay, such as NFS or a container's own overlay.
 in_memory=
 if overlay $lower_root files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
   rmdir root/.kubelab-probe
@@ -62,19 +62,19 @@ must overlay $lower_etc etc root/etc
 
 while read -r type escaped; do
   path=$(printf '%b' "$escaped")
-  # The mount may be covered by another one, or the node has removed its place.
+  # The mount may be hidden by another one, or the node may have removed its mount point.
   [ -n "$path" ] && [ -e "root$path" ] && [ -e "$path" ] || continue
   if [ -d "$path" ] && [ "$type" != squashfs ]; then
     key=$(printf %s "$path" | sha256sum | cut -c 1-12)
     overlay "$path" "files/$key" "root$path" 2>/dev/null && continue
   fi
-  # A single file, or a file system that no overlay can lie on, such as vfat.
+  # A single file, or a file system that does not support overlays, such as vfat.
   bind_read_only "$path" || umount "root$path" 2>/dev/null
 done <<END
 $file_systems
 END
 
-# Devices and the kernel are the machine's. Sockets and state of the engine go with the node.
+# /proc, /sys and /dev are shared with the host. /run holds the engine's sockets and state, and disappears with the node.
 for part in proc sys dev; do must mount --rbind "/$part" "root/$part"; done
 [ ! -d /dev/shm ] || must mount -t tmpfs -o mode=1777,nosuid,nodev tmpfs root/dev/shm
 must mount -t tmpfs -o mode=755 tmpfs root/run
@@ -110,7 +110,7 @@ must env PATH="$PATH:/usr/sbin:/sbin" pivot_root . run/machine
 must cd /
 must umount --lazy /run/machine
 rmdir /run/machine
-# Lessons wait for this file, because until now the node has had all of the machine's files.
+# Lessons wait for this file, because up to this point the node could see all of the host's files.
 [ -z "${KUBELAB_ALLOWED:-}" ] || : >/run/kubelab/allowlist
 cd "$started_in" 2>/dev/null || true
 unset KUBELAB_ALLOWED KUBELAB_MOUNTS KUBELAB_BUNDLES

@@ -7,7 +7,7 @@ import { suite, test } from 'node:test';
 
 const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'mount namespaces need root';
 
-/** A machine with a file system of its own at "my, home", and `node NAME SCRIPT`, which runs a script on a node that starts for it. */
+/** Sets up a host with a separate file system at "my, home". `node NAME SCRIPT` starts a node and runs the script on it. */
 const MACHINE = `
 set -e
 mkdir "my, home" given && mount -t tmpfs -o mode=1777 tmpfs "my, home"
@@ -30,7 +30,7 @@ function onMachine(script: string): string {
 }
 
 suite('the files of a node in namespaces', { skip }, () => {
-  test("start as the machine's, and what is written stays with the node, on every file system", () => {
+  test("start as a copy of the host's, and changes stay in the node, on every file system", () => {
     const seen = onMachine(`
       node a 'echo a | tee -a old >> "my, home/old"; stat -c %a "my, home"'
       node b 'rm old; cat "my, home/old"'
@@ -39,12 +39,12 @@ suite('the files of a node in namespaces', { skip }, () => {
     assert.equal(seen, '1777\nmachine\nmachine a machine a\nmachine machine\n');
   });
 
-  test('reach the machine through mounts, whose folder is made when it is missing', () => {
+  test('are shared with the host through mounts, whose folder is created if it is missing', () => {
     const write = 'echo one > /run/kubelab/mounts/0/f; echo two > /run/kubelab/mounts/1/f';
     assert.equal(onMachine(`node a '${write}'; cat given/f new/f`), 'one\ntwo\n');
   });
 
-  test("are kept in memory where the lab's folder cannot hold them", () => {
+  test("are kept in memory if the lab's folder does not support overlays", () => {
     const seen = onMachine(`
       mkdir l u w box && mount -t overlay -o lowerdir=l,upperdir=u,workdir=w overlay box
       home=box node a 'echo a > old; cat old' 2>&1 | tail -n 2
@@ -75,7 +75,7 @@ suite('the files of a node in a lab for lessons', { skip }, () => {
     assert.equal(seen, 'code/file\ncode/inner/file\nroot\nx\n/run/kubelab/allowlist\n');
   });
 
-  test('keep what is written to them, which the machine does not see', () => {
+  test('keep their changes, which the host does not see', () => {
     const paths = '/kubelab-test /etc/kubelab-test /usr/local/bin/kubelab-test';
     const seen = onMachine(`${MARKERS}
       node a 'echo a | tee ${paths} >> "$top/code/file"'

@@ -23,7 +23,7 @@ export async function placeManifest(lab: DriverLab, member: MemberPlan, onNode?:
   await run(onNode(['sh', '-c', write]), text);
 }
 
-/** Moves the manifest away, so that the node's kubelet ends the pod. */
+/** Moves the manifest away, so that the node's kubelet stops the pod. */
 export async function removeManifest(lab: DriverLab, member: MemberPlan, onNode?: OnNode): Promise<void> {
   if (onNode === undefined) return moveManifestAway(lab, member);
   const file = `/${MANIFESTS}/${manifestName(lab.plan, member)}.json`;

@@ -37,7 +37,7 @@ const written = (found: ReturnType<typeof compare>) =>
     .flat()
     .map(({ key, value }) => [key, value === undefined ? 'deleted' : (objectOf({ value }) ?? atob(value))]);
 
-test('RESET-1 another object of the same name is deleted first, and a namespace comes before what is in it', () => {
+test('RESET-1 deletes an object with the same name but another uid first, and creates a namespace before its contents', () => {
   const namespace = { metadata: { name: 'a', uid: '3' } };
   const found = compare(
     { [MAP]: { metadata }, '/registry/namespaces/a': namespace },
@@ -51,7 +51,7 @@ test('RESET-1 another object of the same name is deleted first, and a namespace 
   ]);
 });
 
-test('RESET-2 a pod whose labels or address have changed goes on, and keeps the status that its kubelet wrote', () => {
+test('RESET-2 a pod whose labels or IP have changed keeps running, and keeps its current status', () => {
   const moved = { ...pod, status: { ...status, podIP: '10.0.0.3' } };
   assert.deepEqual(keysOf(compare({ [POD]: pod }, { [POD]: moved })), []);
   const found = compare(
@@ -64,7 +64,7 @@ test('RESET-2 a pod whose labels or address have changed goes on, and keeps the 
   );
 });
 
-test('a pod whose containers are no longer those of the save ends, and is created as if it had just been bound', () => {
+test('recreates a pod whose containers differ from the save, as if it had just been bound', () => {
   const changes = {
     'another uid': { ...pod, metadata: { ...metadata, uid: '2' } },
     'being deleted': { ...pod, metadata: { ...metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } },
@@ -86,7 +86,7 @@ test('a pod whose containers are no longer those of the save ends, and is create
   }
 });
 
-test('a pod that this reset has created may end, and one that was being deleted may go', () => {
+test('lets a pod that this reset has created finish, and a terminating pod be deleted', () => {
   const created = new Set([POD]);
   assert.deepEqual(
     keysOf(compare({ [POD]: pod }, { [POD]: { ...pod, status: { phase: 'Succeeded' } } }, { created })),
@@ -101,7 +101,7 @@ test('a pod that this reset has created may end, and one that was being deleted 
   assert.deepEqual(keysOf(compare({ [POD]: pod }, {}, { created })), [POD]);
 });
 
-test('RESET-2 conditions of nodes, holders of Leases, mirror pods and the taints of dead nodes do not go back', () => {
+test('RESET-2 does not restore node conditions, Lease holders, mirror pods or the taints of dead nodes', () => {
   const node = (ready: string, spec: object, gpus: string) => ({
     metadata: { name: 'node-1', uid: '4' },
     spec,
@@ -124,7 +124,7 @@ test('RESET-2 conditions of nodes, holders of Leases, mirror pods and the taints
   );
 });
 
-test('an encrypted value goes back byte for byte, but encrypted pods cannot be saved', () => {
+test('restores an encrypted value byte for byte, but cannot save encrypted pods', () => {
   assert.deepEqual(written(compare({ [MAP]: 'k8s:enc:one' }, { [MAP]: 'k8s:enc:two' })), [
     [MAP, 'k8s:enc:one'],
   ]);
@@ -134,7 +134,7 @@ test('an encrypted value goes back byte for byte, but encrypted pods cannot be s
   );
 });
 
-test('statuses of built-in kinds and renewed Leases are not worth an undo, and any other difference is', () => {
+test('any difference needs an undo save, except statuses of built-in kinds and renewed Leases', () => {
   const loses = (key: string, then: object | string | undefined, now: object | string | undefined) =>
     losesWork(
       objects(then === undefined ? {} : { [key]: then }),
@@ -155,7 +155,7 @@ test('statuses of built-in kinds and renewed Leases are not worth an undo, and a
   assert.ok(loses(MAP, 'k8s:enc:one', 'k8s:enc:two'));
 });
 
-test('only an object with finalizers is marked before its deletion, and only once', () => {
+test('sets a deletion timestamp only on objects with finalizers, and only once', () => {
   const marked = (more: object) =>
     deletionMark(MAP, { value: valueOf({ metadata: { ...metadata, ...more } }) }, 'now').map(
       ({ value = '' }) => objectOf({ value })?.metadata,
@@ -191,7 +191,7 @@ test('a Lease is released if its holder ran in a pod that the reset has removed 
   assert.ok(!isReleased('web', [POD], [POD]));
 });
 
-test('the users of a volume are found by their claims, also by those of ephemeral volumes', () => {
+test('finds the pods that use a volume through their claims, including ephemeral volumes', () => {
   const volumeOf = (handle: string, name: string) => ({
     metadata,
     spec: { csi: { volumeHandle: handle }, claimRef: { namespace: 'a', name } },

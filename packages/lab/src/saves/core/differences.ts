@@ -1,8 +1,7 @@
 /**
- * What has to be written so that the store has the saved objects again. Pure.
- * Invariants
- *   RESET-1  a key never changes its uid in one write: the other object is deleted first, as watchers expect
- *   RESET-2  a pod that is as it was saved is not ended, and what members report about themselves never goes back
+ * Computes the writes that restore the saved objects in etcd. Pure.
+ * RESET-1: a key never changes its uid in one write. The other object is deleted first, as watchers expect.
+ * RESET-2: an unchanged pod keeps running, and status that members report about themselves is never rolled back.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EndpointSlice, KubeObject, Lease, Node, PersistentVolume, Pod } from '@kubelab/api';
@@ -29,7 +28,7 @@ export interface Change {
   readonly key: string;
   /** Absent for a deletion. */
   readonly value?: string;
-  /** The version from which parts of the value were taken. The write is left out if there is a newer one. */
+  /** The revision that the value is based on. The write is skipped if the key has changed since. */
   readonly ifRevision?: number | undefined;
 }
 
@@ -40,20 +39,20 @@ export interface Comparison {
   readonly nodes: ReadonlySet<string>;
   /** The keys of pods that start again even if they are unchanged. */
   readonly restart: ReadonlySet<string>;
-  /** The keys of pods that this reset has created. They may have got on since. */
+  /** The keys of pods that this reset has created. Their status may have changed since. */
   readonly created: ReadonlySet<string>;
 }
 
 export interface Differences {
-  /** Steps, one after the other. The writes of one step need no order. */
+  /** The writes in steps, which run in order. The writes within a step can run in any order. */
   readonly writes: readonly (readonly Change[])[];
-  /** The keys of pods that have to leave their nodes. */
+  /** The keys of pods that have to be terminated. */
   readonly ending: readonly string[];
-  /** Pods to create when those have left. */
+  /** The pods to create after those have terminated. */
   readonly starting: readonly Change[];
 }
 
-/** Other objects are in these, so they come first and go last. */
+/** Namespaces and CRDs are created before the objects that depend on them, and deleted after them. */
 const CONTAINS_OBJECTS = /^\/registry\/(namespaces|apiextensions\.k8s\.io\/customresourcedefinitions)\//;
 
 export function differences(comparison: Comparison): Differences {
@@ -139,12 +138,14 @@ export function eventChanges(saved: Objects, live: Objects): Change[] {
   ];
 }
 
-/** A value that cannot be read, such as an encrypted one, has no uid to tell. */
+/** Values that cannot be parsed, such as encrypted ones, have no known uid and count as the same object. */
 function hasSameUid(then: Stored, now: Stored): boolean {
   return then.value === now.value || objectOf(then)?.metadata.uid === objectOf(now)?.metadata.uid;
 }
 
-/** A pod that was being deleted when it was saved is put back once, and then goes its way. */
+/**
+ * Whether this reset has already recreated the pod. A pod that was terminating in the save is restored only once, and may then disappear.
+ */
 function isAlreadyRecreated(key: string, { saved, live, created }: Comparison): boolean {
   const [then, now] = [podOf(saved.get(key))?.metadata, podOf(live.get(key))?.metadata];
   if (!created.has(key)) return false;
@@ -175,7 +176,7 @@ function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<st
   const merged = saved && live && withReports(key, saved, live, nodes);
   if (merged === undefined) return [{ key, value: then.value }];
   const value = valueOf(merged);
-  // Each report leaves its time in the managed fields.
+  // Managed fields are ignored, because each status update changes their timestamps.
   const [wanted, found] = [objectOf({ value }), live].map((one) => ({
     ...one,
     metadata: { ...one?.metadata, managedFields: [] },
@@ -183,16 +184,16 @@ function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<st
   return isDeepStrictEqual(wanted, found) ? [] : [{ key, value, ifRevision: now.revision }];
 }
 
-/** The saved object with the parts of the live one that a running process reports. Undefined if it has none. RESET-2 */
+/** Merges the fields that running components report into the saved object. Undefined if the object has no such fields. RESET-2 */
 function withReports(
   key: string,
   saved: KubeObject,
   live: KubeObject,
   nodes: ReadonlySet<string>,
 ): object | undefined {
-  // A leader that finds another holder in its Lease gives up.
+  // The live spec is kept, because a leader exits if it finds another holder in its Lease.
   if (key.startsWith(LEASES)) return { ...saved, spec: (live as Lease).spec };
-  // These follow the addresses that pods have now.
+  // Endpoints have to match the current pod IPs.
   if (followsPods(saved) && followsPods(live)) return live;
   if (key.startsWith(PODS))
     return (saved as Pod).spec.nodeName === undefined
@@ -222,14 +223,14 @@ const DEAD_NODE_TAINTS = new Set([
   'kubelab.dev/stopping',
 ]);
 
-/** All nodes of the lab run after a reset, so none gets a taint back that says otherwise. */
+/** All of the lab's nodes run after a reset, so the taints of a dead node are not restored. */
 function withoutDeadNodeTaints(node: Node, nodes: ReadonlySet<string>): Node {
   const taints = node.spec?.taints?.filter(({ key }) => !DEAD_NODE_TAINTS.has(key));
   if (!nodes.has(node.metadata.name) || taints?.length === node.spec?.taints?.length) return node;
   return { ...node, spec: { ...node.spec, taints: taints?.length === 0 ? undefined : taints } };
 }
 
-/** The value of an object that is created again. A pod that is to run looks as if it had just been bound, since its containers are gone. */
+/** The value for an object that is recreated. A pod's status is reset as if it had just been bound, because its containers are gone. */
 function recreated(key: string, stored: Stored, nodes: ReadonlySet<string>): string {
   const node = key.startsWith(NODES) ? nodeOf(stored) : undefined;
   if (node !== undefined) return valueOf(withoutDeadNodeTaints(node, nodes));
@@ -275,7 +276,7 @@ export function podsWhere(objects: Objects, matches: (pod: Pod) => boolean): str
   });
 }
 
-/** The pods that Services lead to. `pair` names the Service and the pod, and `pod` is the pod's key. */
+/** The ready endpoints of all Services. `pair` identifies the Service and the pod, and `pod` is the pod's key. */
 export function readyEndpoints(
   objects: Objects,
 ): { readonly pair: string; readonly pod: string; readonly ip: string }[] {

@@ -1,9 +1,9 @@
-/** The store's objects as saves and resets see them: keys with values that are seldom parsed. Pure. */
+/** etcd's objects as saves and resets see them: keys with values that are parsed only when needed. Pure. */
 import type { KubeObject, Node, Pod } from '@kubelab/api';
 import { attempt } from '@kubelab/component-base';
 
 export interface Stored {
-  /** In base64, as the store's JSON gateway sends it. An encrypted value stays encrypted. */
+  /** In base64, as etcd's JSON gateway sends it. An encrypted value stays encrypted. */
   readonly value: string;
   /** The revision of its last change. Absent in a save. */
   readonly revision?: number;
@@ -20,7 +20,7 @@ export const SLICES = '/registry/endpointslices/';
 export const LEASES = '/registry/leases/';
 export const NODE_LEASES = `${LEASES}kube-node-lease/`;
 
-/** What running members say about themselves. An older version of it would make them look dead. */
+/** Objects by which running members show that they are alive. Restoring an older version would make the members look dead. */
 const MEMBER_HEARTBEATS = new RegExp(
   [
     '^/registry/masterleases/',
@@ -30,7 +30,7 @@ const MEMBER_HEARTBEATS = new RegExp(
   ].join('|'),
 );
 
-/** Whether the object is neither saved nor reset. Mirror pods stand for members and for files on nodes. */
+/** Whether the object is neither saved nor reset. Mirror pods are excluded because they represent members and manifest files. */
 export function isLeftAlone(key: string, stored: Stored): boolean {
   if (!key.startsWith(PODS)) return MEMBER_HEARTBEATS.test(key);
   return objectOf(stored)?.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
@@ -38,7 +38,7 @@ export function isLeftAlone(key: string, stored: Stored): boolean {
 
 const parsed = new WeakMap<Stored, KubeObject | undefined>();
 
-/** Undefined for a value that is encrypted, in protobuf, or no object at all. */
+/** Returns undefined if the value is encrypted, is protobuf, or is not an object. */
 // oxlint-disable-next-line no-unnecessary-type-parameters
 export function objectOf<T extends KubeObject = KubeObject>(stored: Stored | undefined): T | undefined {
   if (stored === undefined) return undefined;

@@ -23,7 +23,7 @@ suite("the registries of the machine's engine", () => {
     });
   });
 
-  test("Docker Desktop's own proxy, and one whose login the engine hides, are left out", () => {
+  test("ignores Docker Desktop's built-in proxy, and proxies whose credentials the engine masks", () => {
     const { httpProxy, httpsProxy, insecure } = registriesOfEngine({
       HttpProxy: 'http.docker.internal:3128',
       HttpsProxy: 'http://xxxxx:xxxxx@proxy.example:3128',
@@ -32,7 +32,7 @@ suite("the registries of the machine's engine", () => {
     assert.deepEqual([httpProxy, httpsProxy, insecure], [undefined, undefined, []]);
   });
 
-  test("the lab's proxy comes before the machine's, and mirrors are joined", () => {
+  test("the lab's proxy takes precedence over the machine's, and mirrors are merged", () => {
     const merged = mergeRegistries([
       { mirrors: ['a'], noProxy: ['unused'] },
       { httpsProxy: 'shell', noProxy: ['x'] },

@@ -1,7 +1,7 @@
 import { hasProxy, type Proxies, withoutLoopback } from '../../../core/proxies.ts';
 import type { RegistrySettings } from '../../../core/settings.ts';
 
-/** The part of an engine's `/info` that tells how it reaches registries. */
+/** The registry settings in an engine's `/info` response. */
 export interface EngineRegistryInfo {
   readonly HttpProxy?: string;
   readonly HttpsProxy?: string;
@@ -15,10 +15,10 @@ export interface EngineRegistryInfo {
 
 /** Docker Desktop passes the traffic of all containers through its own proxy and mirror anyway. */
 export const OF_DESKTOP = /\.docker\.internal\b/;
-/** An engine hides the login in a proxy's URL behind these letters. */
+/** The engine replaces the credentials in a proxy's URL with this text. */
 export const HIDDEN_LOGIN = 'xxxxx:xxxxx@';
 
-/** How the machine's engine reaches registries, wherever that was set: in its file, by its flags or by systemd. */
+/** The registry settings of the host's engine, whether they come from its configuration file, its flags or systemd. */
 export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
   const { Mirrors, InsecureRegistryCIDRs, IndexConfigs } = info.RegistryConfig ?? {};
   const usable = (url = '') =>

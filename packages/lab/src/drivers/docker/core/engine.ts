@@ -1,10 +1,10 @@
-/** What kind of engine stands behind the command `docker`, and whether nodes can run in it. Pure. */
+/** Identifies the engine behind the `docker` command, and decides whether it can run nodes. Pure. */
 import { rootlessRefusal } from './rootless.ts';
 
-/** The size of packets on a network for which none is given. */
+/** The default MTU. */
 export const USUAL_MTU = 1500;
 
-/** What the command `docker` said. A command that failed has no text. */
+/** The output of several `docker` commands. A field is undefined if its command failed. */
 export interface EngineAnswers {
   /** `docker --version` */
   readonly client?: string | undefined;
@@ -12,7 +12,7 @@ export interface EngineAnswers {
   readonly endpoint?: string | undefined;
   /** `docker version` as JSON. */
   readonly version?: string | undefined;
-  /** Why there is no version. */
+  /** The error of `docker version`, if it failed. */
   readonly failure?: { readonly stderr: string; readonly isTimeout: boolean } | undefined;
   /** `docker info` as JSON. */
   readonly info?: string | undefined;
@@ -39,7 +39,7 @@ export type EngineMode =
   | 'remote'
   | 'windows';
 
-/** An engine on which no lab can be tried, with the reason and what mends it. */
+/** Why an engine cannot run a lab, and how to fix it. */
 export interface Obstacle {
   readonly why: string;
   readonly mend: string;
@@ -95,7 +95,7 @@ interface EngineVersion {
 }
 
 export const USUAL_SOCKET = '/var/run/docker.sock';
-/** With this variable set to 1, an engine that would be refused is tried. */
+/** If this variable is 1, kubelab also tries unsupported engines. */
 export const ANY_ENGINE = 'KUBELAB_ANY_ENGINE';
 
 const INSTALL_DOCKER = 'install Docker (https://docs.docker.com/get-docker/)';
@@ -111,7 +111,7 @@ const START_PODMAN = 'run "systemctl --user enable --now podman.socket"';
 const SET_UP_ROOTLESS = 'set up rootless Docker with "dockerd-rootless-setuptool.sh install"';
 const USE_PODMAN = `install the Docker CLI (often packaged as docker-cli) and ${START_PODMAN}`;
 
-/** Something listens on the socket, but has no engine behind it yet. */
+/** These errors mean that the socket accepts connections, but the engine has not started yet. */
 const IS_STARTING =
   /Internal Server Error|Bad Gateway|Service Unavailable|bad response from docker engine|connection reset|\bEOF\b/i;
 
@@ -226,7 +226,7 @@ function engineCommand(verb: 'start' | 'restart', endpoint: string, host: Host):
   return `${isWsl(host) ? `${verb} Docker Desktop, or ` : ''}run "sudo systemctl ${verb} docker"`;
 }
 
-/** Why an engine that is there is not used for nodes. */
+/** Returns why an installed engine is not supported, if it is not. */
 export function refusalOf(engine: Engine): Obstacle | undefined {
   if (engine.state !== 'running') return engine.state === 'podman' ? engine : undefined;
   if (engine.isPodman === true) return podmanRefusal(engine);
@@ -273,13 +273,13 @@ function podmanRefusal(engine: RunningEngine): Obstacle | undefined {
   return engine.mode === 'rootless' ? rootlessRefusal(engine) : undefined;
 }
 
-/** The path of the engine's socket on the engine's own machine. In a virtual machine it is the usual one, whatever leads there. */
+/** The path of the engine's socket on the engine's own machine. In a virtual machine it is always the default path. */
 export function socketOf(engine: Engine): string {
   const isOwn = engine.state === 'running' && isOnLocalSocket(engine);
   return isOwn ? engine.endpoint.slice('unix://'.length) : USUAL_SOCKET;
 }
 
-/** Hides the login of an address. A password may contain any character, and a token may stand where the user's name does. */
+/** Masks the credentials in an address. A password may contain any character, and the user name may be a token. */
 export function hidePassword(address: string): string {
   return address.startsWith('unix://') ? address : address.replace(/^([a-z][a-z\d+]*:\/\/)?.*@/is, '$1***@');
 }

@@ -9,8 +9,8 @@ const member = (name: string, last: number, state = 'running') => ({
   gateway: '172.18.0.1',
 });
 
-suite("the machine's routes to a lab of containers", () => {
-  test('they stay with their node while it runs, and then move to another one', () => {
+suite('host routes to a lab of containers', () => {
+  test('keep their node while it runs, and then fail over to another one', () => {
     const nodes = [member('lb-1', 2), member('node-2', 4), member('node-1', 3)];
     assert.equal(chooseNode(nodes, '')?.member, 'node-1');
     assert.equal(chooseNode(nodes, '172.18.0.4')?.member, 'node-2');

@@ -2,14 +2,14 @@ import { errorMessage, type Logger } from '@kubelab/component-base';
 import { docker } from '../engine.ts';
 import { type Container, kindOf } from './list.ts';
 
-/** Other routes of the machine to the same networks come first, and so do those of `netns` labs, which start at the same number. */
+/** The metric is high so that the host's other routes take precedence. Routes of `netns` labs start at the same base and also win. */
 const ROUTE_METRIC = 10_000;
 
 type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> & { readonly state: string };
 
 /**
- * Keeps the machine's routes to the pods and Services of a lab of containers. They lead through one of its running nodes, and through
- * another one when that node is stopped or killed. The kernel removes them together with the lab's network.
+ * Maintains the host's routes to the pods and Services of a lab of containers. They go through one running node, and fail over to another
+ * when it stops. The kernel removes them together with the lab's network.
  */
 export class ContainerRoutes {
   readonly #networks: readonly string[];
@@ -23,13 +23,13 @@ export class ContainerRoutes {
     this.#log = log;
   }
 
-  /** To be called whenever the containers have been listed. `image` is one with the program `ip`. */
+  /** Call this whenever the containers have been listed. `image` must contain the program `ip`. */
   async follow(image: string, containers: readonly RouteNode[]): Promise<void> {
     this.#latest = containers;
     if (this.#networks.length === 0 || this.#isBusy) return;
     this.#isBusy = true;
     try {
-      // Another node may be needed by the time that the routes are there.
+      // This is a loop, because the chosen node may stop while the routes are being added.
       for (;;) {
         const node = chooseNode(this.#latest, this.#via);
         if (node === undefined || node.address === this.#via) return;
@@ -40,7 +40,7 @@ export class ContainerRoutes {
         this.#log.info('added host routes to pods and Services', { through: node.member });
       }
     } catch (error) {
-      // Everything else in the lab works without the routes, and the next list of the containers is another chance.
+      // The lab works without the routes, and they are retried when the containers are next listed.
       this.#log.warn('could not add host routes to pods and Services', { err: errorMessage(error) });
     } finally {
       this.#isBusy = false;
@@ -48,7 +48,7 @@ export class ContainerRoutes {
   }
 }
 
-/** The node that the routes lead through now, as long as it runs. */
+/** Keeps the current node as long as it runs, and otherwise chooses the first running one. */
 export function chooseNode<T extends RouteNode>(containers: readonly T[], via: string): T | undefined {
   const running = containers.filter(
     ({ member, state, address }) => kindOf(member) === 'node' && state === 'running' && address !== '',

@@ -17,10 +17,10 @@ export interface Container {
   readonly kind: MemberKind;
   readonly pid: number;
   readonly networks: readonly string[];
-  /** The container's address in the first of its networks, and the machine's own there. Empty while the container does not run. */
+  /** The container's IP address and gateway in its first network. Both are empty while the container is not running. */
   readonly address: string;
   readonly gateway: string;
-  /** The words of the command after `kubelab`. */
+  /** The arguments of `kubelab`. */
   readonly command: readonly string[];
   readonly restarts: number;
   readonly exitCode: number;
@@ -34,7 +34,7 @@ export interface OwnContainer {
   readonly lab: string;
   /** The id of the image that all members run from. */
   readonly image: string;
-  /** Words by which the engine lists this lab's containers, and no other's. */
+  /** The `--filter` arguments that select this lab's containers. */
   readonly filter: readonly string[];
   /** The label that holds the member's name. */
   readonly memberLabel: string;
@@ -62,7 +62,7 @@ export async function findOwnLab(): Promise<OwnContainer> {
     return {
       lab: basename(labels[LABELS.folder] ?? ''),
       image,
-      // A copy of a lab, made from its backup, has the same certificates, and so the same id.
+      // The name is needed too, because a lab restored from a backup has the same certificates, and so the same id.
       filter: [LABELS.id, LABELS.lab].flatMap((name) => ['--filter', `label=${name}=${labels[name]}`]),
       memberLabel: LABELS.member,
     };
