@@ -22,7 +22,7 @@ suite("finding the last error in a member's log", () => {
     ],
     ['nothing at all', [], 'no output'],
     [
-      'Node's error for a missing module',
+      "Node's error for a missing module",
       [
         "Error [ERR_MODULE_NOT_FOUND]: Cannot find package 'x'",
         '    at packageResolve',

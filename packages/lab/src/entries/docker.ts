@@ -4,17 +4,16 @@ export {
   containerName,
   dataVolumeName,
   HOSTED_PATHS,
-  memberStateOf,
   networkName,
   sharedVolumeName,
   volumeMount,
 } from '../drivers/docker/containers.ts';
 export { DockerDriver } from '../drivers/docker/driver.ts';
-export { docker, inspectContainers, tryDocker } from '../drivers/docker/engine.ts';
+export { docker, tryDocker } from '../drivers/docker/engine.ts';
 export { ensureImage, removeImages } from '../drivers/docker/image.ts';
 export { useEngineOf } from '../drivers/docker/lab-engine.ts';
 export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
-export { COMPOSE_LABELS, imageInUse, LABELS, labLabels, removeObjects } from '../drivers/docker/objects.ts';
+export { imageInUse, LABELS, labLabels, removeObjects } from '../drivers/docker/objects.ts';
 export {
   discoverEngine,
   findEngine,
@@ -28,7 +27,6 @@ export {
   commandsIn,
   CONTROLLER_SIGNALS,
   type MemberCommands,
-  refuseAlone,
   requireOwnContainers,
 } from '../drivers/docker/shared-container.ts';
 export { ContainerLab } from '../drivers/docker/inside/container-lab.ts';

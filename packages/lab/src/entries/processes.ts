@@ -5,7 +5,6 @@ export {
   type EndSignal,
   ProcessManager,
   type KeptProcess,
-  type KeptState,
   type ProcessSpec,
   type RunningProcess,
   type SharedSpec,

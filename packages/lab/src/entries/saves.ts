@@ -1,9 +1,7 @@
 /** Saves and resets. */
-export { VolumeRestore } from '../saves/claim-files.ts';
 export { isNodeReady } from '@kubelab/api/conditions';
 export { EVENTS, nodeOf, NODES, type Objects, PODS } from '../saves/core/objects.ts';
 export { goBack } from '../saves/go-back.ts';
-export { holdContainers, placesInContainers } from '../drivers/docker/saves.ts';
 export { labSite } from '../saves/lab-site.ts';
 export { isTurnTaken, takeTurn } from '../saves/lock.ts';
 export { Reset, type ResetOutcome } from '../saves/reset.ts';
@@ -11,7 +9,6 @@ export { resetLab } from '../saves/reset-lab.ts';
 export { saveFirstReady, saveLab, saveWhenReady } from '../saves/save.ts';
 export { FIRST_READY, requireSaveName, type Save, SaveFolder } from '../saves/save-folder.ts';
 export type { Revived, Site } from '../saves/site.ts';
-export { StoreCopy } from '../saves/store-copy.ts';
 export { type KeyValue, type Ranged, StoreGateway, StoreRefusal } from '../saves/store-gateway.ts';
 export { type UndoOptions, withUndo } from '../saves/undo.ts';
 export { pack, type Place, runAt, unpack } from '../saves/volume-archive.ts';

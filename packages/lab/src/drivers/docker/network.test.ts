@@ -14,7 +14,7 @@ const cases = [
   ['a VPN sets the MTU', 1420, '', undefined, false, '1420'],
   ["respects the engine's MTU", 1500, '1300', undefined, false, '1300'],
   ['keeps a network whose MTU is small enough', 1500, '', '1420', false, undefined],
-  ['a stopped lab adopts a VPN's MTU', 1420, '', '', false, '1420'],
+  ["a stopped lab adopts a VPN's MTU", 1420, '', '', false, '1420'],
   ['a running lab keeps its network', 1420, '', '', true, undefined],
 ] as const;
 
