@@ -4,7 +4,7 @@ import { describeLab } from './core/description.ts';
 import { listNames, namesOf } from './core/member-ranges.ts';
 import { type DriverName, findMember, type LabPlan, type MemberPlan } from './core/plan.ts';
 import type { Driver, OpenLab } from './drivers/driver.ts';
-import { type LabFolder, labNames, type LabState } from './folder/folder.ts';
+import { LabFolder, labNames, type LabState } from './folder/folder.ts';
 
 export type { OpenLab };
 
