@@ -4,7 +4,7 @@ import { after, before, suite } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import type { Browser, Page } from 'playwright-core';
-import { probeNetns } from '../packages/lab/src/drivers/netns/driver.ts';
+import { probeNetns } from '../packages/lab/src/drivers/netns/probe.ts';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
