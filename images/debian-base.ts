@@ -16,7 +16,6 @@ const NPM_MS = 120_000;
 export interface ForeignBase {
   /** Debian's name, such as `arm64`. */
   readonly architecture: string;
-  /** The path of Node's executable for that architecture. */
   readonly node: string;
 }
 

@@ -6,7 +6,6 @@ import { tryRun } from '../packages/lab/src/run.ts';
 
 /** What npm needs inside the image's build in order to reach the same registry as on this machine. */
 export interface NpmSettings {
-  /** The text of an `.npmrc`. */
   readonly npmrc: string;
   readonly registry: string | undefined;
   /** The certificate authorities of the settings `ca` and `cafile`, in PEM format. */

@@ -50,7 +50,7 @@ const LAYERS: Readonly<Record<string, number>> = {
 };
 
 const LINE_LENGTH_MAX = 140;
-const MODE_TESTS_MAX = 130;
+const MODE_TESTS_MAX = 25;
 
 /** The folders that have a README of their own. */
 const DOCUMENTED = [...readdirSync(PACKAGES).map((pkg) => `packages/${pkg}`), 'tests/sim'];

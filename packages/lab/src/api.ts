@@ -97,7 +97,6 @@ export async function readApiText(lab: DriverLab, path: string): Promise<string>
   return adminOf(lab).askText('GET', `${apiUrl(lab)}${path}`);
 }
 
-/** Sends a merge patch as the lab's administrator. */
 export async function patchObject(lab: DriverLab, path: string, patch: object): Promise<void> {
   await adminOf(lab).askText('PATCH', `${apiUrl(lab)}${path}`, patch);
 }

@@ -70,7 +70,6 @@ function mainOf(component: string): string {
   return main;
 }
 
-/** The source file that starts a component. */
 export function sourceOf(component: string): string {
   return sourceFile(component, mainOf(component));
 }

@@ -1,7 +1,6 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 
-/** Returns the programs that are not installed. */
 export async function missingTools(names: readonly string[]): Promise<string[]> {
   const found = await Promise.all(names.map(findProgram));
   return names.filter((_, i) => found[i] === undefined);

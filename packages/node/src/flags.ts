@@ -8,7 +8,6 @@ import {
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { kubeProxyFlags } from '@kubelab/lab/plan';
 
-/** The flags of `kubelab node`, the process that starts a node's other processes. */
 export const nodeFlags = {
   name: {
     type: 'string',

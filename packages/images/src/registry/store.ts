@@ -45,7 +45,6 @@ export class RegistryStore {
     return createReadStream(this.#blob(digest));
   }
 
-  /** Starts an upload and returns its id. */
   async begin(): Promise<string> {
     const id = randomUUID();
     await mkdir(join(this.#folder, 'uploads'), { recursive: true });

@@ -70,7 +70,6 @@ export interface MemberProgram {
   readonly writable: readonly string[];
 }
 
-/** The static pod of one member. */
 export function memberManifest(plan: LabPlan, member: MemberPlan, program: MemberProgram): object {
   const component = componentOf(member.kind);
   const folders = [...program.folders, ...program.writable];

@@ -44,7 +44,6 @@ export const kubeProxyFlags = Object.fromEntries(
   ]),
 ) as Record<Flag, { type: 'string'; suggest: readonly string[]; description: string }>;
 
-/** Picks the options that are set. */
 export function kubeProxyOptionsOf(source: KubeProxyOptions): KubeProxyOptions {
   return Object.fromEntries(
     KUBE_PROXY_OPTIONS.flatMap(({ field }) => (source[field] === undefined ? [] : [[field, source[field]]])),

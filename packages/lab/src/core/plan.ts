@@ -124,7 +124,6 @@ export interface MemberPlan {
   readonly hasFixedPodCidr?: boolean | undefined;
   /** The ports that the lab's registry had before the lab was restored. Existing image names still contain them. */
   readonly formerRegistryPorts?: readonly number[] | undefined;
-  /** Additional settings of a node. */
   readonly node?: NodeSettings | undefined;
 }
 
@@ -219,9 +218,10 @@ export function apiAddress(plan: LabPlan): string {
 }
 
 /** The `host:port` at which the host reaches this member. */
-export function fromHost(_plan: LabPlan, member: MemberPlan, port: string): string {
+export function fromHost(plan: LabPlan, member: MemberPlan, port: string): string {
   const published = member.published[port];
   if (published !== undefined) return `127.0.0.1:${published}`;
-  if (member.address === undefined) throw new Error(`port ${port} of ${member.name} is not published`);
+  if (member.address === undefined)
+    throw new Error(`port ${port} of ${member.name} is not published in lab "${plan.name}"`);
   return inside(member, port);
 }

@@ -58,7 +58,6 @@ export interface LabRequest extends LabOptions {
 
 /** Provides free ports and networks of the machine. Each call returns another one. */
 export interface Allocator {
-  /** A free TCP port on loopback. */
   port(): number;
   /** A free port for the API: the usual one, if it is free. */
   apiPort(): number;

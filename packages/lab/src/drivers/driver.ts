@@ -60,7 +60,6 @@ export interface Driver {
   stopAll(lab: DriverLab): Promise<void>;
   /** The command that writes a member's log to its standard output. */
   logCommand(lab: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]>;
-  /** The last lines of a member's log. */
   lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]>;
   /** The command that runs `docker <args>` against a node's engine, or against another socket on the node. */
   dockerCommand(

@@ -1,9 +1,7 @@
 /** The Docker engine, and the containers, network and image of a lab that runs on it. */
 export {
-  CONTAINER_PATHS,
   containerName,
   dataVolumeName,
-  HOSTED_PATHS,
   networkName,
   sharedVolumeName,
   volumeMount,

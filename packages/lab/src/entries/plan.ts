@@ -63,7 +63,7 @@ export {
 export { flagList, type FlagValues, memberCommand, registryForward } from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
 export { type MarkedNode, marksPatch, type NodeMarks } from '../core/node-marks.ts';
-export { isNodeName, NODE_NAME_MAX, nodeNumber } from '../core/node-names.ts';
+export { isNodeName, NODE_NAME_MAX } from '../core/node-names.ts';
 export {
   apiAddress,
   type ApiListener,
@@ -86,21 +86,20 @@ export {
   NODES_MAX,
   type Timings,
 } from '../core/plan.ts';
-export { type Allocator, extendPlan, type LabRequest, planLab, planMember } from '../core/planning.ts';
+export { type Allocator, extendPlan, type LabRequest, planLab } from '../core/planning.ts';
 export { hasProxy, isLoopbackUrl, proxiesOf, PROXY_VARIABLES } from '../core/proxies.ts';
 export { relocatePlan, requestOf } from '../core/planning.ts';
 export type {
   KubeletArgs,
   LabCni,
   LabConfig,
-  LabIpFamily,
   LabNetwork,
   NodeMount,
   NodePort,
   NodeSettings,
   RegistrySettings,
 } from '../core/settings.ts';
-export { sharedProcessOf, SUPERVISOR } from '../core/shared-processes.ts';
+export { SUPERVISOR } from '../core/shared-processes.ts';
 export { firstToStart, withoutStandby } from '../core/standby.ts';
 export { clocksOfLab } from '../core/timings.ts';
 export {

@@ -21,12 +21,10 @@ export interface EngineSettings {
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
-/** The configuration file of the node's own engine. */
 export const DAEMON_CONFIG = '/run/kubelab/daemon.json';
 /** Settings that a node copies from the machine's engine. They are about access to registries, not about how that engine runs. */
 const SHARED_KEYS = ['registry-mirrors', 'insecure-registries', 'dns', 'dns-opts', 'dns-search'];
 
-/** The content of `daemon.json` for a node. Pure. */
 export function daemonConfig(host: unknown, settings: EngineSettings): Record<string, unknown> {
   const given = typeof host === 'object' && host !== null ? (host as Record<string, unknown>) : {};
   const shared = Object.fromEntries(SHARED_KEYS.flatMap((key) => (key in given ? [[key, given[key]]] : [])));
@@ -42,7 +40,6 @@ export function daemonConfig(host: unknown, settings: EngineSettings): Record<st
   };
 }
 
-/** The proxies in an engine's `daemon.json`. Pure. */
 export function proxiesOfDaemon(host: unknown): Proxies {
   const { proxies } = (host ?? {}) as { readonly proxies?: Readonly<Record<string, string>> };
   return proxiesOf({
@@ -88,7 +85,6 @@ export async function writeDaemonConfig(settings: EngineSettings): Promise<void>
   await writeFile(DAEMON_CONFIG, JSON.stringify(config));
 }
 
-/** The settings of the machine's own Docker engine. */
 export function readMachineConfig(): Promise<unknown> {
   return readJson('/etc/docker/daemon.json');
 }

@@ -76,7 +76,6 @@ export class LabFolder {
   log(member: string): string {
     return join(this.path, 'logs', `${member}.log`);
   }
-  /** The folder with a member's certificates and kubeconfigs. */
   config(member: string): string {
     return join(this.path, 'members', member);
   }
@@ -108,7 +107,6 @@ export class LabFolder {
     );
   }
 
-  /** Creates the folder and its missing parts. */
   async create(state: LabState): Promise<void> {
     await this.requireOwn();
     await mkdir(this.path, { recursive: true, mode: 0o700 });
@@ -191,7 +189,6 @@ export function labHome(env: NodeJS.ProcessEnv = process.env): string {
   return env.KUBELAB_HOME ?? join(homedir(), '.kubelab');
 }
 
-/** The names of all labs in the home. */
 export async function labNames(home = labHome()): Promise<string[]> {
   try {
     return (await readdir(home))

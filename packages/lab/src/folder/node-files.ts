@@ -20,7 +20,6 @@ import {
   readMachineConfig,
 } from './engine-config.ts';
 
-/** The folder of CA certificates on a machine and in the members' image. */
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
 
 /**

@@ -31,7 +31,6 @@ export async function pkiExpiry({ folder, plan }: Lab): Promise<PkiExpiry | unde
   return (await import('@kubelab/pki')).labPkiExpiry(folder.path, labPkiPlan(plan));
 }
 
-/** The part of a lab's plan that its certificates depend on. */
 export function labPkiPlan(plan: LabPlan): PkiPlan {
   const balancer = balancerOf(plan);
   const { members, hasContainers, tokenKey } = describeLab(plan);

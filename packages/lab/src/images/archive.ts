@@ -198,7 +198,6 @@ function unpackHere(kind: 'gzip' | 'zstd', path: string): AsyncIterable<Buffer> 
   return plain;
 }
 
-/** The first bytes of the file, in hexadecimal. */
 async function firstBytes(path: string, count: number): Promise<string> {
   await using file = await open(path);
   const { buffer, bytesRead } = await file.read(Buffer.alloc(count), 0, count, 0);

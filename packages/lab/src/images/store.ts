@@ -6,10 +6,8 @@ import { takeTurn } from '../saves/lock.ts';
 import type { EngineArchive } from './archive.ts';
 import { normalizeImage } from './reference.ts';
 
-/** An image archive in the lab's folder. */
 export interface StoredImage {
   readonly id: string;
-  /** The file's name within the folder. */
   readonly file: string;
 }
 

@@ -1,6 +1,5 @@
 import { type Clock, type Logger, type Timer } from '@kubelab/component-base';
 
-/** How to start a process. */
 export interface ProcessSpec {
   readonly command: string;
   readonly args: readonly string[];
@@ -24,7 +23,6 @@ export interface ProcessSpec {
 
 /** How to start a member in a process that it shares with others. */
 export interface SharedSpec {
-  /** The name of that process. */
   readonly process: string;
   /** The arguments of `kubelab` that would start the member in its own process. */
   readonly words: readonly string[];

@@ -1,7 +1,6 @@
 import type { LabPlan } from '../core/plan.ts';
 import { type Allocator, type LabRequest, planLab } from '../core/planning.ts';
 
-/** The smallest lab. */
 export const SMALL_LAB: LabRequest = {
   name: 'lab',
   driver: 'netns',

@@ -19,7 +19,6 @@ const LOOK_MS = 1000;
 /** The delay before a failed write is repeated. The API server may be the member that is down. */
 const RETRY_MS = 2000;
 
-/** The current state of a lab's members. */
 export interface ShownLab {
   /** The API's URL, `https://host:port`. */
   readonly server: string;

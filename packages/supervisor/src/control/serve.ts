@@ -38,7 +38,6 @@ export interface ControlledLab {
   readonly isBusy?: boolean;
 }
 
-/** The operations of the service on one lab. */
 export interface LabControl {
   read(): Promise<ControlledLab>;
   /** Throws an error with a readable sentence if the operation is not possible. */
@@ -47,7 +46,6 @@ export interface LabControl {
   log?(member: string, since: number): Promise<unknown>;
   /** The log of the member that this pod represents. For a node it is the log of one of its processes. */
   podLog?(podName: string): Promise<PodLog | undefined>;
-  /** The lab as saves and resets need it. */
   site?(): Promise<Site>;
   /** The CPU and memory of the members that are shown as pods. */
   usage?(): Promise<readonly MemberUsage[]>;

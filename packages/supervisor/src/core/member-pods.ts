@@ -102,7 +102,6 @@ export function memberPods(plan: LabPlan, configOf: (member: string) => string):
   });
 }
 
-/** The pods for one member. */
 export function podsOfMember(member: ShownMember, command: () => readonly string[]): WantedPod[] {
   return (PARTS[member.kind] ?? []).map(({ component, labels }) => {
     // A node chooses the flags of its processes itself, so only the component's name is shown.

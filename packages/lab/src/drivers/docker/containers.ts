@@ -29,15 +29,12 @@ export const NODE_ENTRY = ['sh', REAPER, 'sh', MEMBER] as const;
 /** The properties of the machine and the lab that containers need beyond the plan. */
 export interface ContainerContext {
   readonly image: string;
-  /** The labels of the lab, as `name=value`. */
   readonly labels: readonly string[];
   /** The folder on the machine with a member's certificates and kubeconfigs. */
   config(member: string): string;
   /** On the machine: a node's `/etc/kubernetes`, with the manifests of its static pods. */
   manifests(node: string): string;
-  /** The folder on the machine with the lab's image archives. */
   readonly images: string;
-  /** The socket of the machine's engine. */
   readonly socket: string;
   readonly isPodman?: boolean;
   readonly isRootless?: boolean;
@@ -48,7 +45,6 @@ export function containerName(plan: LabPlan, member: MemberPlan): string {
   return plan.compose?.containers[name] ?? `${plan.compose?.project ?? machineName(plan)}-${name}`;
 }
 
-/** The state of a member whose container has this status in the engine. */
 export function memberStateOf(status: string): MemberState {
   return status === 'running' || status === 'paused' || status === 'restarting' ? status : 'down';
 }

@@ -361,7 +361,6 @@ async function startMember(
   await docker('run', '--detach', '--pull=never', ...words);
 }
 
-/** The lab's containers by member. */
 async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
   const { compose } = plan;
   const labels =

@@ -81,7 +81,6 @@ const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?
   [/no space left on device/, `Docker's disk is full: check "docker system df" and free up space, ${AGAIN}`],
 ];
 
-/** The error for a command that failed. */
 export function explain(words: readonly string[], error: CommandError): EngineError {
   if (error.isTimeout) {
     const sentence = `the Docker engine did not respond to "docker ${words[0]}" within ${ANSWER_MS / 1000} s: restart it, ${AGAIN}`;

@@ -38,7 +38,6 @@ export function ensureImage(tell: (line: string) => void): Promise<string> {
   return ensured;
 }
 
-/** The name and tag of the image for the current sources. */
 export async function imageName(): Promise<string> {
   return `${REPOSITORY}:${await sourceHash()}`;
 }

@@ -33,7 +33,6 @@ export const COMPOSE_LABELS = {
   oneOff: 'com.docker.compose.oneoff',
 } as const;
 
-/** A container, volume or network of a lab. */
 export interface LabObject {
   readonly kind: 'container' | 'volume' | 'network';
   readonly id: string;
@@ -49,7 +48,6 @@ export async function labId(folder: LabFolder): Promise<string> {
   return createHash('sha256').update(authority).digest('hex').slice(0, 12);
 }
 
-/** The labels of every object of this lab, as `name=value`. */
 export async function labLabels({ folder, plan }: DriverLab): Promise<string[]> {
   return [
     `${LABELS.lab}=${machineName(plan)}`,
@@ -58,7 +56,6 @@ export async function labLabels({ folder, plan }: DriverLab): Promise<string[]> 
   ];
 }
 
-/** The objects of all labs in the engine. */
 async function allObjects(): Promise<LabObject[]> {
   const filter = ['--filter', `label=${LABELS.lab}`];
   const labels = `{{.Label "${LABELS.lab}"}}\t{{.Label "${LABELS.folder}"}}\t{{.Label "${LABELS.id}"}}`;

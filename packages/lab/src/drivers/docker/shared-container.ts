@@ -3,7 +3,6 @@ import { UsageError } from '@kubelab/component-base';
 import { describeMember } from '../../core/description.ts';
 import type { LabPlan, MemberPlan } from '../../core/plan.ts';
 
-/** The command of each member, by its name. */
 export type MemberCommands = Readonly<Record<string, readonly string[]>>;
 
 /** The signals by which a reset kills and starts the controller manager and the scheduler in such a container. */

@@ -14,7 +14,6 @@ const MTU = '1500';
 
 export interface LinkEnd {
   readonly vni: number;
-  /** The address of the other machine. */
   readonly remote: string;
 }
 

@@ -67,7 +67,6 @@ function ipv6Address(namespace: readonly string[], device: string, address: stri
   return ['ip', ...namespace, '-6', 'address', 'replace', address, 'dev', device, 'nodad'];
 }
 
-/** Creates a node's namespace with its end of a veth. */
 export function nodeCommands(plan: LabPlan, node: MemberPlan): string[][] {
   const namespace = nodeNamespace(plan, node);
   const peer = ['name', `n${node.index}`, 'netns', networkNames(plan).switch];

@@ -11,7 +11,6 @@ import { nodeNamespace } from './network.ts';
 /** This file exists on a node once it sees only the machine's program folders. `own-files.sh` creates it. */
 export const ALLOWLIST_MARK = '/run/kubelab/allowlist';
 
-/** The cgroup of a node, which contains all its containers. */
 export function nodeCgroup(lab: DriverLab, node: MemberPlan): string {
   return `kubelab-${machineName(lab.plan)}/${node.name}`;
 }

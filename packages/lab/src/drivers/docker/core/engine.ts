@@ -16,16 +16,13 @@ export interface EngineAnswers {
   readonly failure?: { readonly stderr: string; readonly isTimeout: boolean } | undefined;
   /** `docker info` as JSON. */
   readonly info?: string | undefined;
-  /** Whether the command `podman` is installed. */
   readonly hasPodman?: boolean | undefined;
   /** The cgroup controllers that systemd has delegated to this user, separated by spaces. */
   readonly delegated?: string | undefined;
 }
 
-/** The machine on which kubelab itself runs. */
 export interface Host {
   readonly platform: string;
-  /** The release of its kernel. */
   readonly release: string;
 }
 

@@ -9,7 +9,6 @@ import { docker, inspectContainers } from '../engine.ts';
 import { COMPOSE_LABELS, LABELS } from '../objects.ts';
 import { commandsIn } from '../shared-container.ts';
 
-/** A member's container as the engine describes it. */
 export interface Container {
   readonly id: string;
   readonly member: string;

@@ -5,7 +5,6 @@ import type { Site } from '../../../saves/site.ts';
 import { holdContainers, placesInContainers } from '../saves.ts';
 import { type Container, kindOf } from './list.ts';
 
-/** A lab of containers as saves and resets need it, from inside its image server. */
 export function containerSite(lab: RunningLab, containers: () => Promise<Container[]>): Site {
   const nodes = async () => (await containers()).filter(({ kind }) => kind === 'node');
   return {
