@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline/promises';
 import { isatty } from 'node:tty';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
-import { nameFlag } from './core/name-flag.ts';
+import { nameFlag } from './core/text.ts';
 import type { Reporter, Step } from './operations/reporter.ts';
 
 /** 128 plus the number of SIGINT, as shells report it. */

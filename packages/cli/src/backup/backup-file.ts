@@ -8,15 +8,17 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { attempt } from '@kubelab/component-base';
+import { EXACT, HARMLESS } from '@kubelab/lab/folder';
+import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
 import {
   CONTROL_PLANE_MAX,
+  DRIVER_NAMES,
   HOLLOW_NODES_MAX,
   isNodeName,
   type LabPlan,
   MEMBER_KINDS,
+  membersOf,
 } from '@kubelab/lab/plan';
-import { EXACT, HARMLESS } from '@kubelab/lab/folder';
-import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
 import { extract } from 'tar-stream';
 
 /**
@@ -127,7 +129,7 @@ function isPlan(plan: unknown): plan is LabPlan {
   const { name, driver, members } = (plan ?? {}) as Partial<LabPlan>;
   return (
     typeof name === 'string' &&
-    ['docker', 'netns', 'hollow'].includes(String(driver)) &&
+    DRIVER_NAMES.some((known) => known === driver) &&
     Array.isArray(members) &&
     members.length <= HOLLOW_NODES_MAX + MEMBER_KINDS.length * CONTROL_PLANE_MAX &&
     members.every(
@@ -202,4 +204,15 @@ function runTar(words: readonly string[]) {
     lines: messages.split('\n').filter((line) => line !== ''),
   }));
   return { child, ended };
+}
+
+/**
+ * The folders with the data of persistent volumes, relative to the lab's folder: the volumes of each node, and the volumes that all nodes
+ * share.
+ */
+export function volumeFolders(plan: LabPlan): string[] {
+  return [
+    ...membersOf(plan, 'node').map(({ name }) => `data/${name}/kubelet/volumes`),
+    'data/shared-volumes',
+  ];
 }

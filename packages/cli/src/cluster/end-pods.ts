@@ -3,7 +3,11 @@ import { askSupervisor, type OpenLab } from '@kubelab/lab';
 import { describeLab, type MemberPlan } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { adminClient } from './clients.ts';
-import { STOPPING } from './nodes.ts';
+
+/** The taint of a node that is being stopped, so that the replacements of its pods are placed elsewhere. */
+export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
+
+const API_MS = 5000;
 
 /**
  * Tells the node's kubelet that the node is shutting down, so that it ends the pods in their order and then exits. `$1` is the kubeconfig
@@ -38,8 +42,6 @@ export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping
     // The scheduler works without the taint.
   }
 }
-
-const API_MS = 5000;
 
 /** If the node does not run or does not answer, it is stopped without ending its pods first. */
 export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {

@@ -1,5 +1,7 @@
 /** The arguments that name an object, in the forms that kubectl accepts. `why` and `trace` share them. */
+import { ignoring } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
+import type { KubeClient } from '@kubelab/client';
 import { type FlagSpecs, nearest, UsageError } from '@kubelab/component-base';
 import { kindNamed, type Read, type Subject } from '@kubelab/inspect/why';
 import type { DriverLab } from '@kubelab/lab';
@@ -72,4 +74,9 @@ export async function findSubject(
     silent && `It may belong to an API group that is not responding: ${silent}`,
   ];
   throw new UnknownKindError(lines.filter(Boolean).join('\n'));
+}
+
+/** Gets paths of the API, with undefined for what is not there. */
+export function readerOf(client: KubeClient): Read {
+  return <T>(path: string) => client.raw<T>('get', path).catch(ignoring('NotFound', 'Expired', 'Gone'));
 }

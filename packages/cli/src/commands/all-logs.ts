@@ -8,6 +8,7 @@ import type { OpenLab } from '@kubelab/lab';
 import { openApiStream } from '@kubelab/lab/api';
 import { adminClient } from '../cluster/clients.ts';
 import { isBefore, joinCriLines, type LogLine, mergeByTime, parseLine } from '../core/merge-lines.ts';
+import { warn } from '../terminal.ts';
 
 export interface AllLogsOptions {
   readonly selector: string;
@@ -95,7 +96,7 @@ async function* linesOf(lab: OpenLab, run: Run, query: Record<string, string>): 
     yield* openLines(lab, run, query);
   } catch (error) {
     // The previous run's log may be removed already, so only errors of the current one are shown.
-    if (query['previous'] === undefined) tell(`${namespace}/${pod} ${container}: ${errorMessage(error)}`);
+    if (query['previous'] === undefined) warn(`${namespace}/${pod} ${container}: ${errorMessage(error)}`);
   }
 }
 
@@ -115,7 +116,7 @@ async function removedLogs(
         .filter(({ pod }) => (namespace ?? pod.namespace) === pod.namespace && matcher.matches(pod.labels))
         .map((log) => keptLines(lab, `${folder}removed-pods/${encodeURI(log.path)}`, log, sinceMs));
     } catch (error) {
-      tell(`cannot read the logs stored on ${name}: ${errorMessage(error)}`);
+      warn(`cannot read the logs stored on ${name}: ${errorMessage(error)}`);
       return [];
     }
   });
@@ -191,8 +192,4 @@ async function followRun(
 
 function print({ time, from, text }: PodLine): void {
   process.stdout.write(`${time} ${from} ${text}\n`);
-}
-
-function tell(line: string): void {
-  process.stderr.write(`${line}\n`);
 }

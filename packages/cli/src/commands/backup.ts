@@ -1,4 +1,4 @@
-import { mkdtemp, rm, stat } from 'node:fs/promises';
+import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -6,10 +6,9 @@ import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { describeLab, requireCapability } from '@kubelab/lab/plan';
 import { SaveFolder, takeTurn } from '@kubelab/lab/saves';
-import { SNAPSHOT, VOLUMES, writeBackup } from '../backup/backup-file.ts';
+import { SNAPSHOT, volumeFolders, VOLUMES, writeBackup } from '../backup/backup-file.ts';
 import { leftOutOfBackup } from '../backup/left-out.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
-import { volumeFolders } from '../backup/volume-folders.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { isTaken } from '../replace-file.ts';
 import { defineCommand } from './command.ts';
@@ -28,36 +27,31 @@ export const backup = defineCommand({
     if (isTaken(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
     // The lab's saves go into the file, and must not change meanwhile.
     await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);
-    const scratch = await mkdtemp(join(tmpdir(), 'kubelab-backup-'));
-    try {
-      await saveSnapshot(lab, join(scratch, SNAPSHOT));
-      const isInVolumes = describeLab(lab.plan).keepsDataInVolumes;
-      if (isInVolumes) {
-        const { saveClaims } = await import('../backup/volume-files.ts');
-        await saveClaims(lab, join(scratch, VOLUMES));
-      }
-      const notices = await writeBackup(file, {
-        header: {
-          format: 'kubelab-backup',
-          version: 1,
-          madeAt: new Date().toISOString(),
-          plan: lab.plan,
-        },
-        scratch,
-        scratchFolders: isInVolumes ? [VOLUMES] : [],
-        labFolder: lab.folder.path,
-        folders: ['pki', 'images', ...(isInVolumes ? [] : volumeFolders(lab.plan))],
-      });
-      for (const notice of notices) process.stderr.write(`${notice}\n`);
-      for (const line of await leftOut(lab)) process.stderr.write(`left out: ${line}\n`);
-      const kilobytes = Math.ceil((await stat(file)).size / 1000);
-      process.stdout.write(
-        `lab "${lab.plan.name}" backed up to ${file} (${kilobytes} kB). The file contains keys and Secrets, so keep it private.\n`,
-      );
-      return 0;
-    } finally {
-      await rm(scratch, { recursive: true, force: true });
+    await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-backup-'));
+    await saveSnapshot(lab, join(scratch.path, SNAPSHOT));
+    const isInVolumes = describeLab(lab.plan).keepsDataInVolumes;
+    if (isInVolumes) {
+      const { saveClaims } = await import('../backup/volume-files.ts');
+      await saveClaims(lab, join(scratch.path, VOLUMES));
     }
+    const notices = await writeBackup(file, {
+      header: {
+        format: 'kubelab-backup',
+        version: 1,
+        madeAt: new Date().toISOString(),
+        plan: lab.plan,
+      },
+      scratch: scratch.path,
+      scratchFolders: isInVolumes ? [VOLUMES] : [],
+      labFolder: lab.folder.path,
+      folders: ['pki', 'images', ...(isInVolumes ? [] : volumeFolders(lab.plan))],
+    });
+    for (const notice of notices) process.stderr.write(`${notice}\n`);
+    for (const line of await leftOut(lab)) process.stderr.write(`left out: ${line}\n`);
+    const kilobytes = Math.ceil((await stat(file)).size / 1000);
+    process.stdout.write(
+      `lab "${lab.plan.name}" backed up to ${file} (${kilobytes} kB). The file contains keys and Secrets, so keep it private.\n`,
+    );
   },
 });
 

@@ -39,7 +39,8 @@ export interface CommandSpec<S extends CommandFlags> {
   readonly words?: readonly [number, number];
   /** What the shell offers for those words. The default is file names. */
   readonly suggest?: Suggestions;
-  run(input: CommandInput<S>): Promise<number>;
+  /** May return an exit code. The default is 0. */
+  run(input: CommandInput<S>): Promise<number | void>;
 }
 
 export interface CommandInput<S extends FlagSpecs> {
@@ -85,7 +86,7 @@ export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>
       if (words.includes('-')) throw new UsageError('unexpected argument "-"');
       if (words.length < least || words.length > most)
         throw new UsageError(wrongCount(words, most), `kubelab ${spec.usage}`);
-      return spec.run({ flags, words, rest: separator < 0 ? [] : argv.slice(separator + 1) });
+      return (await spec.run({ flags, words, rest: separator < 0 ? [] : argv.slice(separator + 1) })) ?? 0;
     },
   };
 }

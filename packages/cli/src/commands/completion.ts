@@ -32,7 +32,7 @@ export function completion(commands: CommandTable): Command {
         // A mistyped flag or a damaged lab has no completions. The command itself reports the problem when it is run.
         const lines = await suggest(commands, rest).catch(() => []);
         process.stdout.write(lines.map((line) => `${line}\n`).join(''));
-        return 0;
+        return;
       }
       if (shell === undefined || !SHELLS.includes(shell))
         throw new UsageError(
@@ -42,7 +42,6 @@ export function completion(commands: CommandTable): Command {
       process.stdout.write(
         await readFile(join(import.meta.dirname, `../completion/shells/kubelab.${shell}`)),
       );
-      return 0;
     },
   });
 }

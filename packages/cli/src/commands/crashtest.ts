@@ -5,12 +5,11 @@ import { dirname } from 'node:path';
 import { errorMessage, type Flags, UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
 import { junitXml, parseReplay, type Replay, reportJson, reportText } from '@kubelab/crashtest';
-import { readParts } from '@kubelab/lab/plan';
+import { DRIVER_NAMES, readParts } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
-import { DRIVERS } from '../completion/suggestions.ts';
 import { writeFinding, writeSummary } from '../crashtest/report-folder.ts';
 import { runCrashtest } from '../crashtest/run.ts';
-import { asCalled } from '../terminal.ts';
+import { warn } from '../terminal.ts';
 import { partFlags, programFor } from '../up/choose-parts.ts';
 import { COMMON, defineCommand, toggle } from './command.ts';
 
@@ -60,7 +59,7 @@ const flags = {
   'upstream-dir': partFlags['upstream-dir'],
   driver: {
     type: 'string',
-    suggest: DRIVERS,
+    suggest: DRIVER_NAMES,
     description:
       'docker or netns if the operator talks to its pods; default: hollow, whose pods run no programs',
   },
@@ -113,7 +112,7 @@ export const crashtest = defineCommand({
         reportFolder === undefined
           ? 'Add --report DIR to get diffs, logs, recordings and replay files.'
           : `To run a finding again: "kubelab crashtest --replay ${reportFolder}/finding-1/replay.json"`;
-      if (fault === undefined) process.stderr.write(asCalled(`${next}\n`));
+      if (fault === undefined) warn(`${next}`);
       return 1;
     } catch (error) {
       const signal = SIGNALS.find((name) => name === interrupt.signal.reason);

@@ -8,10 +8,10 @@ import { KUBELAB } from '@kubelab/lab/self';
 import { DEMO_NAMESPACE, demoUrl, HOLLOW_DEMO } from '@kubelab/ui-common/demo';
 import { demoText } from '@kubelab/ui-common/demo-manifests';
 import { adminClient } from '../cluster/clients.ts';
-import { commandLines } from '../core/command-lines.ts';
-import { nameFlag } from '../core/name-flag.ts';
+import { commandLines, nameFlag } from '../core/text.ts';
 import { applyDemo, demoPods, demoState, missingPods, removeDemo } from '../demo/objects.ts';
 import { failedVisit } from '../demo/visit.ts';
+import { tell } from '../terminal.ts';
 import { defineCommand, toggle } from './command.ts';
 
 const POLL_MS = 500;
@@ -35,14 +35,13 @@ export const demo = defineCommand({
     if (flags.remove && flags.print) throw new UsageError('--remove and --print cannot be used together');
     if (flags.print) {
       process.stdout.write(await demoText());
-      return 0;
+      return;
     }
     const lab = await openLab(flags.name);
     using client = await adminClient(lab);
     const waitMs = flags.wait ?? WAIT_MS;
     await awaitApi(client, lab, waitMs);
     await (flags.remove ? remove(client, waitMs) : start(client, lab.plan, waitMs));
-    return 0;
   },
 });
 
@@ -130,8 +129,4 @@ function nextSteps(plan: LabPlan, pods: readonly Pod[], webPort: number | undefi
       [`${KUBELAB} demo --remove${name}`, 'delete the demo'],
     ]),
   ].join('\n');
-}
-
-function tell(text: string): void {
-  process.stdout.write(`${text}\n`);
 }

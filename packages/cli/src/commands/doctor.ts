@@ -1,5 +1,5 @@
 import { LabFolder, openCompose } from '@kubelab/lab';
-import { DRIVERS } from '../completion/suggestions.ts';
+import { DRIVER_NAMES } from '@kubelab/lab/plan';
 import { oneOf } from '../core/flag-values.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
@@ -15,7 +15,7 @@ export const doctor = defineCommand({
   flags: {
     driver: {
       type: 'string',
-      suggest: DRIVERS,
+      suggest: DRIVER_NAMES,
       description:
         "the driver to check: docker, netns or hollow; default: the lab's, or the first that works here",
     },

@@ -12,6 +12,5 @@ export const down = defineCommand({
   async run({ flags: { name, images } }) {
     const removal = await downLab({ name, images }, terminalReporter());
     tell(describeRemoval(new LabFolder(name), removal));
-    return 0;
   },
 });

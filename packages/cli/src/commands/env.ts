@@ -11,7 +11,6 @@ export const kubeconfig = defineCommand({
   async run({ flags }) {
     const lab = await openLab(flags.name);
     process.stdout.write(`${lab.folder.kubeconfig}\n`);
-    return 0;
   },
 });
 // #endregion
@@ -33,6 +32,5 @@ export const env = defineCommand({
     };
     const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${shellQuote(value)}\n`);
     process.stdout.write(lines.join(''));
-    return 0;
   },
 });

@@ -35,7 +35,6 @@ export const envtest = defineCommand({
       kubectl: await kubectlScript(),
     });
     process.stdout.write(`${folder}\n`);
-    return 0;
   },
 });
 

@@ -13,7 +13,6 @@ const command = defineCommand({
     const problems = await exportLogs(lab, folder);
     for (const problem of problems) process.stderr.write(`left out: ${problem}\n`);
     process.stdout.write(`logs of lab "${lab.plan.name}" exported to ${folder}\n`);
-    return 0;
   },
 });
 

@@ -12,6 +12,7 @@ import { boundToLab, type LabDefaults, type Manifest, portable } from '../backup
 import { type FoundObject, readUsersObjects } from '../backup/read-objects.ts';
 import { adminClient } from '../cluster/clients.ts';
 import { shellQuote } from '../core/shell-quote.ts';
+import { counted } from '../core/text.ts';
 import { defineCommand, toggle } from './command.ts';
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
@@ -39,7 +40,7 @@ const exportObjects = defineCommand({
     const hasDefinitions = wanted.some(({ object }) => object.kind === 'CustomResourceDefinition');
     process.stdout.write(
       [
-        `${wanted.length} ${wanted.length === 1 ? 'object' : 'objects'} of lab "${lab.plan.name}" exported to ${folder}`,
+        `${counted(wanted.length, 'object')} of lab "${lab.plan.name}" exported to ${folder}`,
         secretsLine(flags.secrets, found.length - wanted.length),
         ...skippedLines(skipped),
         ...(wanted.length === 0 ? [] : ['', ...applyLines(folder, hasDefinitions)]),

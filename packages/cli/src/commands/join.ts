@@ -130,7 +130,6 @@ export const join = defineCommand({
       `${name} has joined lab "${joined.lab}". Run "kubelab down --name ${folderName}" to stop it on this machine, ` +
         `or "kubelab remove ${name}" to remove it from the lab.\n`,
     );
-    return 0;
   },
 });
 

@@ -1,6 +1,6 @@
 import { labNames, openCompose, type OpenLab, openLab } from '@kubelab/lab';
 import { COMPOSE_LAB, describeLab, fromHost, membersOf } from '@kubelab/lab/plan';
-import { table } from '../core/table.ts';
+import { table } from '../core/text.ts';
 import { defineCommand, toggle } from './command.ts';
 
 interface LabRow {
@@ -25,7 +25,6 @@ export const labs = defineCommand({
       names.unshift(COMPOSE_LAB);
     const rows = await Promise.all(names.map(describe));
     process.stdout.write(flags.json ? `${JSON.stringify(rows)}\n` : listOf(rows));
-    return 0;
   },
 });
 

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { attempt, errorMessage, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
-import { describeLab } from '@kubelab/lab/plan';
+import { describeLab, DRIVER_NAMES } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import { KUBELAB } from '@kubelab/lab/self';
 import {
@@ -30,7 +30,7 @@ import {
   writePlace,
 } from '@kubelab/learn';
 import { pageAddress } from '../cluster/page-address.ts';
-import { DRIVERS, FILES, labs, TIMINGS } from '../completion/suggestions.ts';
+import { FILES, labs, TIMINGS } from '../completion/suggestions.ts';
 import { invalidValue } from '../core/flag-values.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { hasTerminal } from '../learn/consent.ts';
@@ -68,7 +68,7 @@ export const learn = defineCommand({
     },
     driver: {
       type: 'string',
-      suggest: DRIVERS,
+      suggest: DRIVER_NAMES,
       description: 'the driver for a new lab; default: the first one that works on this machine',
     },
     timings: {

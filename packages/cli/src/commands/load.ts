@@ -27,6 +27,5 @@ export const load = defineCommand({
       const names = await loadImages(lab, source, { name: flags.as }, terminalReporter());
       process.stdout.write(`${names.join(', ')} loaded\n`);
     }
-    return 0;
   },
 });

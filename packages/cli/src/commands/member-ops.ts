@@ -59,8 +59,7 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
           'use "kubelab status --watch" to follow all members',
         );
       const { watchFault } = await import('./watch-fault.ts');
-      await watchFault(lab, member, done, () => operate(lab, [member], verb));
-      return 0;
+      return watchFault(lab, member, done, () => operate(lab, [member], verb));
     },
   });
 }
@@ -70,10 +69,9 @@ async function carryOut(
   words: readonly string[],
   verb: Operation,
   done: string,
-): Promise<number> {
+): Promise<void> {
   const lab = await openLab(name);
   const members = requireMembers(lab.plan, words);
   await operate(lab, members, verb);
   process.stdout.write(`${listNames(members.map((member) => member.name))} ${done}\n`);
-  return 0;
 }

@@ -2,9 +2,8 @@
 import { describeLab, type LabPlan, listNames, membersOf } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
 import { pageAddress } from '../cluster/page-address.ts';
-import { commandLines } from '../core/command-lines.ts';
-import { nameFlag } from '../core/name-flag.ts';
 import { shellQuote } from '../core/shell-quote.ts';
+import { commandLines, counted, nameFlag } from '../core/text.ts';
 import type { StartedLab } from '../operations/start.ts';
 import { asCalled, tell } from '../terminal.ts';
 import { hollowNotice } from '../up/hollow-notice.ts';
@@ -24,10 +23,9 @@ function nextSteps(
 ): string {
   const name = nameFlag(plan);
   const nodes = membersOf(plan, 'node');
-  const size = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`;
   return [
     '',
-    `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${size}.`,
+    `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${counted(nodes.length, 'node')}.`,
     ...Object.entries(plan.upstream ?? {}).map(([part, program]) => `It uses ${program} as its ${part}.`),
     '',
     ...(page === undefined

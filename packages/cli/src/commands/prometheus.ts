@@ -22,6 +22,5 @@ export const prometheus = defineCommand({
       etcdKey: join(folder.path, 'pki/etcd/admin.key'),
     };
     process.stdout.write(stringify(scrapeConfig(plan, files), { compat: 'yaml-1.1' }));
-    return 0;
   },
 });

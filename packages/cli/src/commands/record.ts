@@ -33,6 +33,5 @@ export const record = defineCommand({
         'and logs, unless they are shorter than 4 bytes or part of a name (see docs/reference/recording.md for the exact rules).\n' +
         'Removing older values and other credentials is best effort, so review the recording before you share it.\n',
     );
-    return 0;
   },
 });

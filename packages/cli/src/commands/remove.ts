@@ -9,7 +9,7 @@ import { adminClient } from '../cluster/clients.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
 import { nodeNames } from '../completion/suggestions.ts';
 import { releaseLink } from '../join/reserve-link.ts';
-import { asCalled } from '../terminal.ts';
+import { tell } from '../terminal.ts';
 import { defineCommand, toggle } from './command.ts';
 
 const DRAIN_POLL_MS = 250;
@@ -104,9 +104,7 @@ async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Pro
   await deleteVolumes(client, await vacate(client, name, flags));
   await releaseLink(client, name);
   await client.delete(Node, { name }).catch(ignoring('NotFound'));
-  process.stdout.write(
-    asCalled(`${name} removed; run "kubelab down" on its machine to stop its processes\n`),
-  );
+  tell(`${name} removed; run "kubelab down" on its machine to stop its processes`);
   return true;
 }
 

@@ -1,11 +1,11 @@
 import { UsageError } from '@kubelab/component-base';
 import { FIRST_READY } from '@kubelab/lab/saves';
 import { saveNames } from '../completion/suggestions.ts';
-import { nameFlag } from '../core/name-flag.ts';
+import { counted, nameFlag } from '../core/text.ts';
 import { RESET_MS, resetToSave } from '../operations/saves.ts';
 import { confirmLoss, exitOnInterrupt, terminalReporter, warn } from '../terminal.ts';
 import { defineCommand, toggle } from './command.ts';
-import { counted, saveNameOf } from './save.ts';
+import { saveNameOf } from './save.ts';
 
 export const reset = defineCommand({
   usage: 'reset [save]',
@@ -52,6 +52,5 @@ export const reset = defineCommand({
     const counts = `${differed}, ${counted(startedPodCount, 'pod')} recreated`;
     process.stdout.write(`lab "${flags.name}" is as it was ${state} (${seconds} s): ${counts}\n`);
     if (undo !== undefined) warn(`To undo this reset, run ${command(undo)}.`);
-    return 0;
   },
 });

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm, rmdir } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
@@ -7,10 +7,16 @@ import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
 import { describeDriver, describeLab, membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
-import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, VOLUMES } from '../backup/backup-file.ts';
+import {
+  type BackupHeader,
+  readHeader,
+  SNAPSHOT,
+  unpackBackup,
+  volumeFolders,
+  VOLUMES,
+} from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
-import { volumeFolders } from '../backup/volume-folders.ts';
-import { nameFlag } from '../core/name-flag.ts';
+import { nameFlag } from '../core/text.ts';
 import { bringUp } from '../operations/start.ts';
 import { tell, terminalReporter } from '../terminal.ts';
 import { requireDriver } from '../up/choose-driver.ts';
@@ -37,22 +43,17 @@ export const restore = defineCommand({
     const home = dirname(folder.path);
     await mkdir(home, { recursive: true });
     // The folder is in the same file system so that folders can be moved. No lab's name starts with a dot.
-    const scratch = await mkdtemp(join(home, '.restore-'));
-    try {
-      await unpackBackup(file, scratch);
-      const lab = await makeLab(folder, header, scratch);
-      if (header.plan.insecurePort !== undefined)
-        tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
-      const [images] = membersOf(lab.plan, 'images');
-      for (const port of describeLab(lab.plan).hasContainers ? (images?.formerRegistryPorts ?? []) : [])
-        tell(
-          `the registry is now at localhost:${images?.published.registry}; nodes can also reach it as localhost:${port}`,
-        );
-      await printStarted(await bringUp(lab, report));
-      return 0;
-    } finally {
-      await rm(scratch, { recursive: true, force: true });
-    }
+    await using scratch = await mkdtempDisposable(join(home, '.restore-'));
+    await unpackBackup(file, scratch.path);
+    const lab = await makeLab(folder, header, scratch.path);
+    if (header.plan.insecurePort !== undefined)
+      tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
+    const [images] = membersOf(lab.plan, 'images');
+    for (const port of describeLab(lab.plan).hasContainers ? (images?.formerRegistryPorts ?? []) : [])
+      tell(
+        `the registry is now at localhost:${images?.published.registry}; nodes can also reach it as localhost:${port}`,
+      );
+    await printStarted(await bringUp(lab, report));
   },
 });
 

@@ -2,10 +2,9 @@ import { errorMessage, UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
 import { FIRST_READY, labSite, requireSaveName, type Save, SaveFolder } from '@kubelab/lab/saves';
 import { saveNames } from '../completion/suggestions.ts';
-import { nameFlag } from '../core/name-flag.ts';
-import { table } from '../core/table.ts';
+import { counted, nameFlag, table } from '../core/text.ts';
 import { createSave, deleteSave } from '../operations/saves.ts';
-import { asCalled, confirmLoss, terminalReporter } from '../terminal.ts';
+import { confirmLoss, tell, terminalReporter } from '../terminal.ts';
 import { defineCommand, toggle } from './command.ts';
 
 export const save = defineCommand({
@@ -26,10 +25,7 @@ export const save = defineCommand({
       await confirmLoss(`This replaces the existing save "${name}".`, 'Continue?');
     const { objects, volumes, nodes } = rowOf(await createSave(lab, name, terminalReporter()));
     const counts = `${counted(objects, 'object')}, ${counted(volumes, 'volume')} and ${counted(nodes, 'node')}`;
-    process.stdout.write(
-      asCalled(`saved ${counts}; "kubelab reset ${name}${nameFlag(lab.plan)}" restores this state\n`),
-    );
-    return 0;
+    tell(`saved ${counts}; "kubelab reset ${name}${nameFlag(lab.plan)}" restores this state`);
   },
 });
 
@@ -51,7 +47,7 @@ export const saves = defineCommand({
         );
       await deleteSave(lab, flags.delete, terminalReporter());
       process.stdout.write(`save "${flags.delete}" deleted\n`);
-      return 0;
+      return;
     }
     const found: Save[] = [];
     for (const name of await folder.names())
@@ -69,10 +65,8 @@ export const saves = defineCommand({
       ),
     );
     if (flags.json) process.stdout.write(`${JSON.stringify(rows)}\n`);
-    else if (rows.length === 0)
-      process.stdout.write(asCalled('no saves: run "kubelab save NAME" to create one\n'));
+    else if (rows.length === 0) tell('no saves: run "kubelab save NAME" to create one');
     else process.stdout.write(table([['NAME', 'MADE', 'OBJECTS', 'VOLUMES', 'NODES', 'SIZE'], ...cells]));
-    return 0;
   },
 });
 
@@ -93,8 +87,4 @@ function rowOf({ name, madeAt, revision, objectCount, volumes, nodes, bytes }: S
 export function saveNameOf([name, surplus]: readonly string[]): string | undefined {
   if (surplus !== undefined) throw new UsageError(`unexpected argument "${surplus}"`);
   return name;
-}
-
-export function counted(count: number, thing: string): string {
-  return `${count} ${thing}${count === 1 ? '' : 's'}`;
 }

@@ -1,7 +1,7 @@
 import { openLab, requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
 import { memberNames } from '../completion/suggestions.ts';
-import { nameFlag } from '../core/name-flag.ts';
+import { nameFlag } from '../core/text.ts';
 import { renewCertificates, startLab, startMembers } from '../operations/start.ts';
 import { stopLab, stopMembers } from '../operations/stop.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
@@ -18,7 +18,7 @@ export const start = defineCommand({
     const lab = await openLab(flags.name);
     if (words.length === 0) {
       await printStarted(await startLab(lab, terminalReporter()));
-      return 0;
+      return;
     }
     const members = requireMembers(lab.plan, words);
     const flag = nameFlag(lab.plan);
@@ -29,7 +29,6 @@ export const start = defineCommand({
       );
     await startMembers(lab, members);
     tell(`${listNames(members.map(({ name }) => name))} started`);
-    return 0;
   },
 });
 
@@ -45,11 +44,10 @@ export const stop = defineCommand({
     if (words.length === 0) {
       await stopLab(lab);
       tell(`lab "${lab.plan.name}" stopped; run "kubelab start${nameFlag(lab.plan)}" to start it again`);
-      return 0;
+      return;
     }
     const members = requireMembers(lab.plan, words);
     await stopMembers(lab, members);
     tell(`${listNames(members.map(({ name }) => name))} stopped`);
-    return 0;
   },
 });

@@ -27,6 +27,5 @@ export const status = defineCommand({
       process.stdout.write(flags.watch && !flags.json ? `${HOME_AND_CLEAR}${text}` : text);
       if (flags.watch) await delay(REFRESH_MS);
     } while (flags.watch);
-    return 0;
   },
 });

@@ -8,6 +8,7 @@ import { KUBELAB } from '@kubelab/lab/self';
 import { caCertificateHash } from '@kubelab/pki/cluster-info';
 import { adminClient } from '../cluster/clients.ts';
 import { writeJoinObjects } from '../join/join-objects.ts';
+import { tell } from '../terminal.ts';
 import { defineCommand } from './command.ts';
 
 const TYPE = 'bootstrap.kubernetes.io/token';
@@ -32,15 +33,13 @@ export const token = defineCommand({
     const lab = await openLab(flags.name);
     switch (verb) {
       case 'create':
-        process.stdout.write(`${await create(lab, flags.ttl, flags.description)}\n`);
-        return 0;
+        return tell(await create(lab, flags.ttl, flags.description));
       case 'list':
         process.stdout.write(await list(lab));
-        return 0;
+        return;
       case 'delete':
         await remove(lab, id);
-        process.stdout.write(`bootstrap token "${id}" deleted\n`);
-        return 0;
+        return tell(`bootstrap token "${id}" deleted`);
       default:
         throw new UsageError(`unknown command "token ${verb}"`, 'use create, list or delete');
     }

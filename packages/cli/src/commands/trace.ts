@@ -1,5 +1,11 @@
 import type { KubeObject } from '@kubelab/api';
-import { renderTrace, type Trace, type TraceSubject } from '@kubelab/inspect/trace';
+import {
+  buildTrace,
+  notesWithHint,
+  renderTrace,
+  type Trace,
+  type TraceSubject,
+} from '@kubelab/inspect/trace';
 import { pathOf } from '@kubelab/inspect/why';
 import { type DriverLab, openLab } from '@kubelab/lab';
 import { requireCapability } from '@kubelab/lab/plan';
@@ -11,10 +17,10 @@ import {
   OBJECT_FLAGS,
   type ObjectWords,
   parseObject,
+  readerOf,
 } from '../cluster/object-arguments.ts';
-import { readerOf } from '../cluster/reader.ts';
 import { otlpOf, otlpUrl } from '../core/otlp.ts';
-import { findTrace } from '../trace/find-trace.ts';
+import { readTraces } from '../trace/read-traces.ts';
 import { sendTrace } from '../trace/send-otlp.ts';
 import { defineCommand } from './command.ts';
 
@@ -60,7 +66,6 @@ export const trace = defineCommand({
     const found = await findTrace(lab, subject, flags.revision);
     process.stdout.write(render(found, lab.plan.name));
     if (receiver !== undefined) process.stderr.write(await sendTrace(receiver, found, lab.plan.name));
-    return 0;
   },
 });
 
@@ -77,4 +82,24 @@ async function subjectOf(lab: DriverLab, words: ObjectWords, namespace: string):
     `${pathOf(subject, subject.namespace)}/${encodeURIComponent(subject.name)}?resourceVersion=0`,
   );
   return { ...subject, metadata: object?.metadata };
+}
+
+/** The trace of the write at `revision`, or else of the subject's last change. Throws an explanation if there is none. */
+async function findTrace(
+  lab: DriverLab,
+  subject: TraceSubject,
+  revision: number | undefined,
+): Promise<Trace> {
+  const data = await readTraces(lab);
+  const found = buildTrace(data, subject, { revision });
+  if (found === undefined) throw new Error([whyNone(subject, revision), ...data.missing].join('\n'));
+  if (!found.isKnown && found.spans.length === 1) throw new Error(notesWithHint(found).join('\n'));
+  return found;
+}
+
+function whyNone({ kind, namespace, name }: TraceSubject, revision: number | undefined): string {
+  const key = namespace === undefined ? name : `${namespace}/${name}`;
+  return revision === undefined
+    ? `${kind} ${key} not found, and no API server has a change to it in its trace buffer`
+    : `no API server has revision ${revision} in its trace buffer`;
 }

@@ -28,6 +28,5 @@ export const up = defineCommand({
       );
     }
     if (flags['merge-kubeconfig']) tell(`Switched to context "${await mergeIntoKubeconfig(started.lab)}"`);
-    return 0;
   },
 });

@@ -16,6 +16,6 @@ export const version = defineCommand({
     };
     const text = `kubelab ${versions.kubelab}, Kubernetes ${versions.kubernetes}, Node ${versions.node}`;
     process.stdout.write(`${flags.json ? JSON.stringify(versions) : text}\n`);
-    return Promise.resolve(0);
+    return Promise.resolve();
   },
 });

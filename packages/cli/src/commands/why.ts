@@ -24,11 +24,11 @@ import {
   OBJECT_FLAGS,
   type ObjectWords,
   parseObject,
+  readerOf,
   UnknownKindError,
 } from '../cluster/object-arguments.ts';
 import { boardOf } from '../cluster/question-board.ts';
-import { readerOf } from '../cluster/reader.ts';
-import { nameFlag } from '../core/name-flag.ts';
+import { nameFlag } from '../core/text.ts';
 import { defineCommand } from './command.ts';
 
 const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis, table?: PlacementTable) => string>> = {

@@ -1,6 +1,6 @@
 /** What a command can declare as the shell's suggestions for an argument or a flag's value. */
 import { LabFolder, labNames, openCompose } from '@kubelab/lab';
-import type { DriverName, Timings } from '@kubelab/lab/plan';
+import type { Timings } from '@kubelab/lab/plan';
 
 /** Lists names that exist now. `lab` is the value of `--name`, and `words` are the arguments before the one being completed. */
 export type Source = (
@@ -13,7 +13,6 @@ export const FILES = Symbol('files');
 
 export type Suggestions = readonly (string | Source | typeof FILES)[];
 
-export const DRIVERS = ['docker', 'netns', 'hollow'] as const satisfies readonly DriverName[];
 export const TIMINGS = ['lab', 'light', 'kubernetes'] as const satisfies readonly Timings[];
 
 export const labs: Source = () => labNames();

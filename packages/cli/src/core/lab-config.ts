@@ -1,6 +1,7 @@
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
 import {
   CONTROL_PLANE_MAX,
+  DRIVER_NAMES,
   HOLLOW_NODES_MAX,
   IP_FAMILIES,
   type LabConfig,
@@ -30,7 +31,7 @@ export function readLabConfig(value: unknown, file: string, parseYaml: (text: st
     fields.fail('kind', 'expected Lab, Cluster (kind.x-k8s.io) or Simple (k3d.io)');
   const config: LabConfig = {
     name: fields.text('name'),
-    driver: fields.choice('driver', ['docker', 'netns', 'hollow']),
+    driver: fields.choice('driver', DRIVER_NAMES),
     light: fields.flag('light'),
     timings: fields.choice('timings', ['lab', 'light', 'kubernetes']),
     runtime: fields.choice('runtime', ['docker', 'containerd']),

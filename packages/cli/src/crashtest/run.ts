@@ -12,6 +12,7 @@ import {
   Session,
   summaryOf,
 } from '@kubelab/crashtest';
+import { warn } from '../terminal.ts';
 import type { UpFlags } from '../up/flags.ts';
 import { Progress } from './progress.ts';
 import { clearReport, writeFinding } from './report-folder.ts';
@@ -38,12 +39,11 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     test.budgetMs === undefined
       ? new AbortController().signal
       : AbortSignal.timeout(Math.ceil(test.budgetMs));
-  const tell = (line: string) => void process.stderr.write(`${line}\n`);
   await using lab = await ScratchLab.open(test.labName);
   const sandbox = await createSandbox(lab.folder, lab.env);
   const sizes = config === undefined ? { nodes: 1, etcd: 1, apiservers: 1 } : {};
   const openSession = (isUpstream: boolean) => {
-    tell(isUpstream ? 'Starting real Kubernetes, which is recreated for each run' : 'Starting a light lab');
+    warn(isUpstream ? 'Starting real Kubernetes, which is recreated for each run' : 'Starting a light lab');
     const own = isUpstream ? { ...upstream, ...sizes, timings: 'light' } : { light: true };
     const cluster = lab.cluster({ driver, config, ...own }, !isUpstream);
     return new Session({ subject, cluster, sandbox, settleMs, timeoutMs, signal });
@@ -53,7 +53,7 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
   const replaysUpstream = test.fault !== undefined && confirms;
   async function explore(): Promise<Omit<Report, 'durationMs'>> {
     using session = openSession(replaysUpstream);
-    const baseline = await session.learn(tell);
+    const baseline = await session.learn(warn);
     const { faults, notes } =
       test.fault === undefined ? planTrials(baseline) : { faults: [test.fault], notes: [] };
     if (reportFolder !== undefined) await clearReport(reportFolder);
@@ -73,9 +73,9 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
 
   async function confirm(findings: readonly Finding[]): Promise<void> {
     using session = openSession(true);
-    const baseline = await session.learn(tell);
+    const baseline = await session.learn(warn);
     for (const [index, finding] of findings.entries()) {
-      tell(`Confirming finding ${index + 1} of ${findings.length}`);
+      warn(`Confirming finding ${index + 1} of ${findings.length}`);
       const { symptoms, wasInjected } = await session.trial(baseline, finding.fault, 'patient', signal);
       finding.upstream =
         wasInjected && repeated(finding.symptoms, symptoms).length > 0 ? 'confirmed' : 'not confirmed';

@@ -25,7 +25,7 @@ import {
   type RunningEngine,
 } from '@kubelab/lab/plan';
 import { run, tryRun } from '@kubelab/lab/processes';
-import { nameFlag } from '../core/name-flag.ts';
+import { nameFlag } from '../core/text.ts';
 import type { Facts, FirewallFacts } from './core/facts.ts';
 import { engineKernel, ownKernel } from './kernel.ts';
 import { subordinateIds } from './subordinate-ids.ts';

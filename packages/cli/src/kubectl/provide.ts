@@ -1,5 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { chmod, copyFile, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, mkdtempDisposable, rename } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { attempt, errorMessage, must } from '@kubelab/component-base';
@@ -67,18 +67,14 @@ export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<s
 /** Adds a kubectl to the cache. `write` returns its version, or undefined if it has found none. */
 async function keep(write: (target: string) => Promise<string | undefined>): Promise<string | undefined> {
   await mkdir(userCache(), { recursive: true });
-  const scratch = await mkdtemp(join(userCache(), 'incomplete-'));
-  try {
-    const version = await write(join(scratch, 'kubectl'));
-    if (version === undefined) return undefined;
-    const path = cachedPath(version);
-    await mkdir(dirname(path), { recursive: true });
-    await rename(join(scratch, 'kubectl'), path);
-    process.stderr.write(`Saved kubectl ${version} as ${path}\n`);
-    return path;
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
+  await using scratch = await mkdtempDisposable(join(userCache(), 'incomplete-'));
+  const version = await write(join(scratch.path, 'kubectl'));
+  if (version === undefined) return undefined;
+  const path = cachedPath(version);
+  await mkdir(dirname(path), { recursive: true });
+  await rename(join(scratch.path, 'kubectl'), path);
+  process.stderr.write(`Saved kubectl ${version} as ${path}\n`);
+  return path;
 }
 
 /** Undefined if the program does not run on this machine. */

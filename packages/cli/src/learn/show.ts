@@ -2,7 +2,7 @@
 import { KUBELAB } from '@kubelab/lab/self';
 import { oneLine, table, terminalText, WITHIN_LESSON } from '@kubelab/learn';
 import type { CourseRow, CurrentLesson, TextNode } from '@kubelab/ui-common/lesson';
-import { commandLines } from '../core/command-lines.ts';
+import { commandLines } from '../core/text.ts';
 
 export const DEFAULT_LAB = 'learn';
 const COLUMNS_MAX = 100;

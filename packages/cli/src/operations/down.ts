@@ -5,6 +5,7 @@ import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
 import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
 import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy } from '@kubelab/lab/processes';
+import { someOf } from '../core/text.ts';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import type { Reporter } from './reporter.ts';
 
@@ -78,15 +79,8 @@ export function describeRemoval({ name, path }: LabFolder, removal: Removal): st
   }
   const { claims, otherFiles } = removal;
   const lines = [`lab "${name}" removed`];
-  if (claims.length > 0) lines.push(`including the data of ${nameSome(claims)}`);
+  if (claims.length > 0) lines.push(`including the data of ${someOf(claims, 10, 'other claims')}`);
   if (otherFiles.length > 0)
     lines.push(`${path} was kept, because it also contains ${otherFiles.slice(0, 5).join(', ')}`);
   return lines.join('\n');
-}
-
-const NAMES_MAX = 10;
-
-function nameSome(claims: readonly string[]): string {
-  const more = claims.length - NAMES_MAX;
-  return claims.slice(0, NAMES_MAX).join(', ') + (more > 0 ? ` and ${more} other claims` : '');
 }

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createReadStream } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -34,23 +34,19 @@ export async function loadImages(
   { name, nodes }: LoadOptions,
   report: Reporter,
 ): Promise<string[]> {
-  const scratch = await mkdtemp(join(tmpdir(), 'kubelab-load-'));
-  try {
-    const path =
-      'file' in source ? source.file : await saveFromHost(source.image, join(scratch, 'image.tar'));
-    let archive = await readArchive(path, scratch, name);
-    // podman saves its image `web:1` as `localhost/web:1`, which is another name for a node.
-    const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
-    if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
-      archive = await readArchive(path, scratch, asked);
-    // Every node can fetch what is in the store.
-    if (nodes === undefined) await new ImageStore(lab.folder.images).add(archive);
-    await loadIntoNodes(lab, archive.path, nodes, report);
-    await flushLab(lab);
-    return archive.images.flatMap(({ tags }) => tags);
-  } finally {
-    await rm(scratch, { recursive: true });
-  }
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-load-'));
+  const path =
+    'file' in source ? source.file : await saveFromHost(source.image, join(scratch.path, 'image.tar'));
+  let archive = await readArchive(path, scratch.path, name);
+  // podman saves its image `web:1` as `localhost/web:1`, which is another name for a node.
+  const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
+  if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
+    archive = await readArchive(path, scratch.path, asked);
+  // Every node can fetch what is in the store.
+  if (nodes === undefined) await new ImageStore(lab.folder.images).add(archive);
+  await loadIntoNodes(lab, archive.path, nodes, report);
+  await flushLab(lab);
+  return archive.images.flatMap(({ tags }) => tags);
 }
 
 async function saveFromHost(image: string, path: string): Promise<string> {

@@ -7,7 +7,13 @@ import { askPlacements } from '@kubelab/inspect/placement';
 import { type History, idOf, type Recording } from '@kubelab/inspect/recording';
 import { loggedFaults, type MemberStatus, type OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import { describeLab, type MemberKind, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import {
+  describeLab,
+  type MemberDescription,
+  type MemberKind,
+  type MemberPlan,
+  membersOf,
+} from '@kubelab/lab/plan';
 import { storeOfFolder, StoreReader } from '@kubelab/supervisor/control/store-status';
 import { adminClient } from '../cluster/clients.ts';
 import { boardOf } from '../cluster/question-board.ts';
@@ -101,27 +107,9 @@ export async function gatherRecording(
     lab: plan.name,
     driver: plan.driver,
     madeAtMs,
-    members: describeLab(plan).members.map((member) => {
-      const { name, kind } = member;
-      const { state = 'down', isCut = false } = states.get(name) ?? {};
-      const [program, view] = [member.program, raft[name]];
-      const store = view && {
-        id: view.id,
-        leader: view.leader ?? '',
-        isLearner: view.role === 'learner',
-        term: view.term,
-        index: view.commit,
-      };
-      return {
-        name,
-        kind,
-        state,
-        isCut,
-        ...(store && { store }),
-        ...(program && { program }),
-        isLeader: member.leadsUnelected,
-      };
-    }),
+    members: describeLab(plan).members.map((member) =>
+      recordedMember(member, states.get(member.name), raft[member.name]),
+    ),
     raft,
     history,
     faults,
@@ -131,6 +119,30 @@ export async function gatherRecording(
     missing,
   };
   return cleanRecording(raw, [...secrets, ...latest]);
+}
+
+function recordedMember(
+  { name, kind, program, leadsUnelected }: MemberDescription,
+  status: MemberStatus | undefined,
+  view: RaftView | undefined,
+): Recording['members'][number] {
+  const { state = 'down', isCut = false } = status ?? {};
+  const store = view && {
+    id: view.id,
+    leader: view.leader ?? '',
+    isLearner: view.role === 'learner',
+    term: view.term,
+    index: view.commit,
+  };
+  return {
+    name,
+    kind,
+    state,
+    isCut,
+    ...(store && { store }),
+    ...(program && { program }),
+    isLeader: leadsUnelected,
+  };
 }
 
 async function presentSecrets(lab: OpenLab): Promise<object[]> {

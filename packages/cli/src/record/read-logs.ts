@@ -7,6 +7,7 @@ import { lastLines, LEFT_OUT, type RecordedLog } from '@kubelab/inspect/recordin
 import type { OpenLab } from '@kubelab/lab';
 import type { RemovedLog } from '../commands/all-logs.ts';
 import { joinCriLines } from '../core/merge-lines.ts';
+import { someOf } from '../core/text.ts';
 
 export interface LogOptions {
   readonly read: (path: string) => Promise<string>;
@@ -18,6 +19,7 @@ const LOG_CHARACTERS_MAX = 1_000_000;
 const ALL_CHARACTERS_MAX = 50_000_000;
 const LINES_MAX = 10_000;
 const AT_ONCE = 8;
+const NAMES_MAX = 5;
 const COMMAND_MS = 20_000;
 /** Logs of pods that are not read by then are left out. */
 const PODS_MS = 120_000;
@@ -121,14 +123,15 @@ export async function podLogs(
       miss(errorMessage(error), `the removed pods of ${node}`);
     }
   });
-  for (const [why, names] of unread) tell(`The logs of ${someOf(names)} are missing, because ${why}.`);
+  for (const [why, names] of unread)
+    tell(`The logs of ${someOf(names, NAMES_MAX)} are missing, because ${why}.`);
   // Each run begins with its time. A container that waits for its restart gives its last run twice.
   const logs = [...runs].map(([name, texts]) => ({ name, text: [...new Set(texts)].sort().join('') }));
-  const long = logs.filter(({ name }) => runs.get(name)?.some((text) => text.split('\n').length > LINES_MAX));
+  const long = [...runs].flatMap(([name, texts]) =>
+    texts.some((text) => text.split('\n').length > LINES_MAX) ? [name] : [],
+  );
   if (long.length > 0)
-    tell(
-      `The logs of ${someOf(long.map(({ name }) => name))} were truncated to their last ${LINES_MAX} lines.`,
-    );
+    tell(`The logs of ${someOf(long, NAMES_MAX)} were truncated to their last ${LINES_MAX} lines.`);
   return cut(
     logs.sort((a, b) => a.name.localeCompare(b.name)),
     lengthMax,
@@ -143,17 +146,8 @@ function shareOf(count: number): number {
 function cut(logs: readonly RecordedLog[], lengthMax: number, tell: LogOptions['tell']): RecordedLog[] {
   const long = logs.filter(({ text }) => text.length > lengthMax).map(({ name }) => name);
   if (long.length > 0)
-    tell(`The logs of ${someOf(long)} were truncated to their last ${lengthMax / 1000} kB.`);
+    tell(`The logs of ${someOf(long, NAMES_MAX)} were truncated to their last ${lengthMax / 1000} kB.`);
   return logs.map(({ name, text }) => ({ name, text: lastLines(text, lengthMax) }));
-}
-
-const NAMES_MAX = 5;
-
-function someOf(names: readonly string[]): string {
-  return (
-    names.slice(0, NAMES_MAX).join(', ') +
-    (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '')
-  );
 }
 
 async function eachOf<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {

@@ -1,5 +1,5 @@
 /** Reads all that the store still has: from a member that runs, with or without a quorum, or else from a member's files. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
@@ -140,23 +140,19 @@ function decoded({ key, value = '', mod_revision, version = '0' }: JsonKeyValue)
 
 async function ofFiles(lab: OpenLab, member: MemberPlan): Promise<StoreSource> {
   const { readData } = await import('@kubelab/etcd-lite/read-data');
-  const scratch = await mkdtemp(join(tmpdir(), 'kubelab-record-'));
-  try {
-    const copy = join(scratch, 'member');
-    await lab.driver.copyData(lab, member, 'member', copy);
-    const store = await readData(copy);
-    return {
-      first: Math.max(1, store.compactRevision),
-      last: store.revision,
-      caveat: `No etcd member responds. The objects were read from the files of ${member.name}, which may lack the last writes.`,
-      keysAt: async (revision) => store.range({ start: '', end: '\u0100' }, revision).kvs,
-      writesAfter(revision) {
-        const { log, start } = store.changesSince(revision + 1);
-        return log.slice(start);
-      },
-      [Symbol.dispose]: () => undefined,
-    };
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-record-'));
+  const copy = join(scratch.path, 'member');
+  await lab.driver.copyData(lab, member, 'member', copy);
+  const store = await readData(copy);
+  return {
+    first: Math.max(1, store.compactRevision),
+    last: store.revision,
+    caveat: `No etcd member responds. The objects were read from the files of ${member.name}, which may lack the last writes.`,
+    keysAt: async (revision) => store.range({ start: '', end: '\u0100' }, revision).kvs,
+    writesAfter(revision) {
+      const { log, start } = store.changesSince(revision + 1);
+      return log.slice(start);
+    },
+    [Symbol.dispose]: () => undefined,
+  };
 }

@@ -1,4 +1,5 @@
 import { listNames } from '@kubelab/lab/plan';
+import { counted } from '../core/text.ts';
 import type { LabView, MemberReport, NodeReport, PodReport } from './gather.ts';
 
 type Paint = (text: string) => string;
@@ -30,7 +31,7 @@ export function renderView(view: LabView, palette: Palette): string {
   for (const member of status.members.filter(({ kind }) => !isLarge || kind !== 'node'))
     lines.push(`  ${member.name.padEnd(width)}${memberText(member, palette)}`);
   for (const [text, alike] of Map.groupBy(isLarge ? nodeMembers : [], (node) => memberText(node, palette)))
-    lines.push(`  ${nodeCount(alike).padEnd(width)}${text}  ${palette.faint(namesText(alike))}`);
+    lines.push(`  ${counted(alike.length, 'node').padEnd(width)}${text}  ${palette.faint(namesText(alike))}`);
   lines.push('');
   if (apiError !== undefined) lines.push(palette.bad(`  The API is not responding: ${apiError}`));
   if (isLarge)
@@ -62,11 +63,7 @@ function summaryLine(status: string, nodes: readonly NodeReport[], palette: Pale
   const pods = nodes.flatMap((node) => node.pods);
   const ready = pods.filter(({ isReady, isTerminating }) => isReady && !isTerminating);
   const counts = `${pods.length} pods, ${ready.length} of them ready`;
-  return `  ${palette.strong(nodeCount(nodes))}  ${colour(status)}  ${counts}  ${palette.faint(namesText(nodes))}`;
-}
-
-function nodeCount({ length }: readonly unknown[]): string {
-  return length === 1 ? '1 node' : `${length} nodes`;
+  return `  ${palette.strong(counted(nodes.length, 'node'))}  ${colour(status)}  ${counts}  ${palette.faint(namesText(nodes))}`;
 }
 
 function namesText(nodes: readonly { readonly name: string }[]): string {

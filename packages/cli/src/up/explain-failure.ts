@@ -1,6 +1,6 @@
 import type { OpenLab } from '@kubelab/lab';
 import { readableLine } from '@kubelab/lab/plan';
-import { nameFlag } from '../core/name-flag.ts';
+import { nameFlag } from '../core/text.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
 import { gatherFacts } from '../doctor/gather.ts';

@@ -1,6 +1,6 @@
 import type { MemberStatus, OpenLab } from '@kubelab/lab';
 import { lastError, type MemberPlan } from '@kubelab/lab/plan';
-import { nameFlag } from '../core/name-flag.ts';
+import { nameFlag } from '../core/text.ts';
 
 /** A member that has ended this often during the wait will not recover by itself. */
 const ENDS_MAX = 5;

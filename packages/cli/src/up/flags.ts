@@ -1,8 +1,8 @@
 import type { Flags } from '@kubelab/component-base';
 import { featureGatesFlag, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
-import { IP_FAMILIES, kubeProxyFlags } from '@kubelab/lab/plan';
+import { DRIVER_NAMES, IP_FAMILIES, kubeProxyFlags } from '@kubelab/lab/plan';
 import { toggle } from '../commands/command.ts';
-import { DRIVERS, TIMINGS } from '../completion/suggestions.ts';
+import { TIMINGS } from '../completion/suggestions.ts';
 import { partFlags } from './choose-parts.ts';
 
 /** The flags of `up`. */
@@ -26,7 +26,7 @@ export const UP_FLAGS = {
   apiservers: { type: 'number', description: 'the number of API servers (default 2)' },
   driver: {
     type: 'string',
-    suggest: DRIVERS,
+    suggest: DRIVER_NAMES,
     description: 'how the lab runs: docker, netns or hollow; default: the first that works on this machine',
   },
   timings: {

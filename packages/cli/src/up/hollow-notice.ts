@@ -1,7 +1,7 @@
 import { discoverEngine, obstacleOf } from '@kubelab/lab/docker';
 import { checkKernel, probeNetns } from '@kubelab/lab/netns';
 import type { LabPlan } from '@kubelab/lab/plan';
-import { nameFlag } from '../core/name-flag.ts';
+import { nameFlag } from '../core/text.ts';
 
 const RULE = '!'.repeat(100);
 

@@ -1,11 +1,13 @@
-import { homedir } from 'node:os';
+import { homedir, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
 import { UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
 import {
+  type ApiListener,
   CONTROL_PLANE_MAX,
   controlPlaneNodes,
+  DRIVER_NAMES,
   type DriverName,
   HOLLOW_NODES_MAX,
   IP_FAMILIES,
@@ -17,7 +19,7 @@ import {
   NODES_MAX,
   workerCount,
 } from '@kubelab/lab/plan';
-import { DRIVERS, TIMINGS } from '../completion/suggestions.ts';
+import { TIMINGS } from '../completion/suggestions.ts';
 import { invalidValue, oneOf } from '../core/flag-values.ts';
 import { expandK3dVariables } from '../core/k3d-config.ts';
 import { readKubeletArgs } from '../core/kubelet-args.ts';
@@ -26,7 +28,6 @@ import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.t
 import { cniChoice } from './cni.ts';
 import { WrongDriverError } from './errors.ts';
 import type { UpFlags } from './flags.ts';
-import { apiListener } from './listen.ts';
 
 export const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
@@ -212,7 +213,7 @@ export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): vo
 }
 
 export function driverName(text: string | undefined): DriverName | undefined {
-  return oneOf('driver', text, DRIVERS, 'use docker, netns or hollow');
+  return oneOf('driver', text, DRIVER_NAMES, 'use docker, netns or hollow');
 }
 
 function count(flag: string, value: number | undefined, most: number): number | undefined {
@@ -251,4 +252,30 @@ const HISTORY_MAX_MS = 24 * 3_600_000;
 function history(ms: number | undefined): number | undefined {
   if (ms === undefined || (ms >= HISTORY_MIN_MS && ms <= HISTORY_MAX_MS)) return ms;
   throw new UsageError('invalid argument for "--history" flag', 'use a duration from 1m to 24h');
+}
+
+const ANY = '0.0.0.0';
+/** Of engines and of labs: other machines do not reach these. */
+const INNER = /^(docker|br-|veth|cni|virbr|kubelab)/;
+
+/** Where the API is to be reached besides loopback, by an address of this machine or by all of them. */
+function apiListener(address: string | undefined): ApiListener | undefined {
+  if (address === undefined) return undefined;
+  if (address === '127.0.0.1' || address === 'localhost')
+    return { address: '127.0.0.1', names: ['127.0.0.1'] };
+  const own = Object.entries(networkInterfaces()).flatMap(([name, list]) =>
+    INNER.test(name)
+      ? []
+      : (list ?? [])
+          .filter(({ family, internal }) => family === 'IPv4' && !internal)
+          .map((each) => each.address),
+  );
+  if (address === ANY && own.length > 0) return { address, names: own };
+  if (own.includes(address)) return { address, names: [address] };
+  throw new UsageError(
+    `"${address}" is not an IPv4 address of this machine`,
+    own.length === 0
+      ? 'this machine has only a loopback address'
+      : `use one of ${own.join(', ')}, or ${ANY} to listen on all addresses`,
+  );
 }

@@ -1,19 +1,27 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { lacksCniPlugin, type Lease, type Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
-import type { OpenLab } from '@kubelab/lab';
-import { readApiText } from '@kubelab/lab/api';
-import { describeMember, listNames, type MemberPlan, membersOf, NODES_MAX } from '@kubelab/lab/plan';
+import type { DriverLab, OpenLab } from '@kubelab/lab';
+import { patchObject, readApiText } from '@kubelab/lab/api';
+import { recordMarks } from '@kubelab/lab/folder';
+import {
+  describeMember,
+  listNames,
+  marksPatch,
+  type MemberPlan,
+  membersOf,
+  NODES_MAX,
+} from '@kubelab/lab/plan';
 import { storeClient } from '../cluster/clients.ts';
-import { listNodes } from '../cluster/nodes.ts';
+import { setStopping, STOPPING } from '../cluster/end-pods.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { FailingMembers } from './failing.ts';
-import { labelNodes } from './label-nodes.ts';
 
 /** The pause between two questions is a share of the time waited so far, within these bounds. */
 const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
 /** The longest start on a cold machine that also has to compile. */
 export const READY_MS = 180_000;
+const NODES_PATH = '/api/v1/nodes';
 
 /** The interval at which failing members are looked for. */
 const FAILING_MS = 1000;
@@ -190,4 +198,23 @@ function isReady(node: Node, sinceMs: number): boolean {
     (ready?.status === 'True' || lacksCniPlugin(node.status?.conditions)) &&
     Date.parse(ready?.lastHeartbeatTime ?? '') >= Math.max(0, sinceMs - CLOCK_SLACK_MS)
   );
+}
+
+/** Asks once. The typed client would try again after pauses that grow, and so learn late that a lab has started. */
+async function listNodes(lab: DriverLab): Promise<readonly Node[]> {
+  return (JSON.parse(await readApiText(lab, NODES_PATH)) as { readonly items: readonly Node[] }).items;
+}
+
+/** Sets the labels and taints from the lab's configuration on new nodes. */
+async function labelNodes(lab: OpenLab): Promise<void> {
+  const nodes = new Map((await listNodes(lab)).map((node) => [node.metadata.name, node]));
+  for (const member of membersOf(lab.plan, 'node')) {
+    const { name, node: settings = {} } = member;
+    const node = nodes.get(name);
+    if (node?.spec.taints?.some(({ key }) => key === STOPPING.key) === true)
+      await setStopping(lab, member, false);
+    const patch = node === undefined ? undefined : marksPatch(node, settings);
+    if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
+  }
+  await recordMarks(lab);
 }

@@ -1,12 +1,11 @@
 /** Turns kind's configuration, flags and environment into the configuration of a lab. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
-import type { DriverName, LabConfig } from '@kubelab/lab/plan';
+import { DRIVER_NAMES, type DriverName, type LabConfig } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
 import { CONTROL_PLANE, PROXY_MODE_HINT } from '../../core/kind-config.ts';
 import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './names.ts';
 
 export const DRIVER_VARIABLE = 'KUBELAB_KIND_DRIVER';
-const DRIVERS: readonly DriverName[] = ['docker', 'netns', 'hollow'];
 const API_VERSION = 'kind.x-k8s.io/v1alpha4';
 /** The configuration that kind uses without `--config`. */
 export const DEFAULT_CONFIG = `{kind: Cluster, apiVersion: ${API_VERSION}}`;
@@ -79,7 +78,7 @@ function driverOf(env: Environment, notices: string[]): DriverName | undefined {
       `KIND_EXPERIMENTAL_PROVIDER=${provider} is ignored: kubelab uses the engine that the docker command connects to`,
     );
   if (!wanted) return provider === 'docker' || provider === 'podman' ? 'docker' : undefined;
-  const driver = DRIVERS.find((each) => each === wanted);
+  const driver = DRIVER_NAMES.find((each) => each === wanted);
   if (driver === undefined)
     throw new Error(`invalid ${DRIVER_VARIABLE} "${wanted}": use docker, netns or hollow`);
   if (driver === 'hollow')
