@@ -6,7 +6,7 @@ import { hintForOtherTools } from './core/other-tools.ts';
 import { flushOutput, outliveReaders } from './output.ts';
 import { asCalled } from './terminal.ts';
 
-/** `kubelab <command> …`: a command for people, or one of the lab's processes. Exit codes: 0 done, 1 failed, 2 usage. */
+/** Runs a command or one of the lab's programs. Exit codes: 0 for success, 1 for a failure, 2 for a usage error. */
 export async function main(argv: readonly string[]): Promise<number> {
   outliveReaders();
   const [name = '', ...rest] = argv;
@@ -49,7 +49,7 @@ async function runCommand(argv: readonly string[]): Promise<number> {
 /** Runs the command that this process was started with. */
 export async function start(): Promise<void> {
   const code = await main(process.argv.slice(2));
-  // A component keeps running after its start. Only a command ends the process.
+  // A component keeps running after it has started, so only commands exit here.
   if (COMPONENTS.includes(process.argv[2] ?? '')) return;
   await flushOutput();
   process.exit(code);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '@kubelab/lab/processes';
 
-/** Runs the lines as a command would, with the shell's words `after` behind it. Returns the output, and the command's exit code last. */
+/** Runs the lines as a command, piped into `after`. Returns the output lines, followed by the exit code. */
 async function piped(lines: string, after: string): Promise<string[]> {
   const script = `const output = await import(${JSON.stringify(import.meta.resolve('./output.ts'))});
     output.outliveReaders(); ${lines}; await output.flushOutput(); process.exit(0);`;
@@ -12,17 +12,17 @@ async function piped(lines: string, after: string): Promise<string[]> {
     .split(/\s*\n\s*/);
 }
 
-test('a slow reader gets more than its pipe holds', async () => {
+test('a slow reader receives all output, even if it exceeds the pipe buffer', async () => {
   const lines = await piped(`process.stdout.write('x'.repeat(1_000_000))`, '| { sleep 1; wc -c; }');
   assert.deepEqual(lines.toSorted(), ['1000000', 'exit 0']);
 });
 
-test('a command goes on when the reader of both its outputs has left', async () => {
+test('a command continues when the reader of stdout and stderr exits', async () => {
   const write = `for (const stream of [process.stdout, process.stderr]) stream.write('line\\n'.repeat(100_000))`;
   assert.deepEqual(await piped(write, '| head -n 1'), ['line', 'exit 0']);
 });
 
-test('a command without an end of its own ends with its reader', async () => {
+test('a command that prints forever exits when its reader does', async () => {
   const write = `output.endWithReader(); await new Promise(() => setInterval(() => process.stdout.write('line\\n'), 10))`;
   assert.deepEqual(await piped(write, '| head -n 1'), ['line', 'exit 0']);
 });

@@ -1,4 +1,4 @@
-/** Standard output and standard error of a command, whose reader may be slow or may leave: `kubelab … | less`, `kubelab … | head`. */
+/** Handles stdout and stderr when the reader is slow or exits early, as in `kubelab … | less` and `kubelab … | head`. */
 
 /** With `kubelab up | head` the reader may exit, but the command has to finish its work. */
 export function outliveReaders(): void {
@@ -9,12 +9,12 @@ function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE') throw error;
 }
 
-/** A command that only prints, and has no end of its own, ends when its reader has left. */
+/** Exits when the reader closes the pipe. For commands that print until they are interrupted. */
 export function endWithReader(): void {
   process.stdout.once('error', () => process.exit(0));
 }
 
-/** Waits until all that was written has left the process. An exit drops what a full pipe has not taken yet. */
+/** Waits until all output is written. Exiting earlier would drop whatever does not fit into a full pipe. */
 export async function flushOutput(): Promise<void> {
   for (const stream of [process.stdout, process.stderr])
     if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve));

@@ -1,16 +1,16 @@
 /**
- * Reads YAML that users wrote. Every value but null stays the text that was typed, so `1.10` is not shortened, and a file that is written
- * back means the same to readers of any version of YAML.
+ * Reads YAML that users wrote. Every scalar except null stays a string, so `1.10` is not shortened, and a file that is written back means
+ * the same in every YAML version.
  */
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { Composer, CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
 
-/** The parser's time and memory grow with these, and much faster than with the size of a file. */
+/** The parser's time and memory grow much faster with these than with the file size. */
 const NESTING_MAX = 100;
 const TOKENS_MAX = 200_000;
 const ALIASES_MAX = 1000;
 
-/** The documents of a text. Throws a usage error that names the file. Doubled keys are accepted, as by kubectl. */
+/** Parses the documents in a file. Throws a usage error that names the file. Like kubectl, it accepts duplicate keys. */
 export function yamlDocuments(text: string, file: string): Document.Parsed[] {
   const lines = new LineCounter();
   const composer = new Composer({
@@ -47,7 +47,7 @@ export function yamlValue(text: string, file: string): unknown {
   return values[0] ?? {};
 }
 
-/** Throws a usage error when aliases lead nowhere, or would make the value huge. */
+/** Throws a usage error if an alias is undefined, or if expanding the aliases would make the value huge. */
 export function contentOf(document: Document, file: string): unknown {
   try {
     return document.toJS() as unknown;
@@ -63,7 +63,7 @@ function* tokensOf(text: string, file: string, lines: LineCounter): Generator<CS
   for (const lexeme of new Lexer().lex(text)) {
     for (const token of parser.next(lexeme)) {
       yield token;
-      // Only the first error is shown, and each one takes memory.
+      // Stop at the first error. Later ones are never shown, and would only use memory.
       if (token.type === 'error') return;
     }
     if (CST.tokenType(lexeme) === 'alias' && ++aliasCount > ALIASES_MAX)

@@ -3,13 +3,13 @@ import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
-import { suite, type TestContext, test } from 'node:test';
+import { suite, test, type TestContext } from 'node:test';
 import { createServer as createTlsServer } from 'node:tls';
 import { createAuthority } from '@kubelab/pki';
 import { hostAnswers, registryAnswers } from './lacks.ts';
 import type { Machine } from './machine.ts';
 
-/** Stands for a node. It has none of the user's proxies, and more patience than a busy machine needs. */
+/** A fake node. It ignores the user's proxies, and has timeouts that are long enough for a busy machine. */
 const here: Pick<Machine, 'run'> = {
   run: ([program = '', ...args], input) =>
     new Promise((resolve) => {
@@ -32,7 +32,7 @@ async function listening(t: TestContext, server: Server): Promise<string> {
 suite('hosts and registries', {
   skip: spawnSync('curl', ['--version']).status !== 0 && 'no curl on PATH',
 }, () => {
-  test('a host answers even with a certificate that nobody knows, and one that hangs up does not', async (t) => {
+  test('a host with an untrusted certificate counts as reachable, and one that closes the connection does not', async (t) => {
     const open = await listening(t, createTlsServer(await createAuthority('nobody', Date.now())));
     const shut = await listening(
       t,
@@ -46,7 +46,7 @@ suite('hosts and registries', {
     assert.ok(await registryAnswers(shut, { insecureRegistries: [shut] }, here));
   });
 
-  test("a registry is asked through the engine's proxy with its password, and a mirror answers for it", async (t) => {
+  test("a registry is probed through the engine's proxy with its password, and a reachable mirror is enough", async (t) => {
     const logins: string[] = [];
     const refusing = createServer().on('connect', ({ headers }, socket) => {
       logins.push(atob(headers['proxy-authorization']?.replace('Basic ', '') ?? ''));

@@ -16,12 +16,16 @@ const TOOLBOX = 'localhost/kubelab-toolbox:';
 const IMAGES_MAX = 30;
 const HOSTS_MAX = 10;
 const REGISTRY_SECONDS = 3;
-/** The exit codes for a proxy or a host that has no address, refuses, or is silent. */
+/** curl's exit codes for a proxy or host that cannot be resolved, refuses the connection, or times out. */
 const CURL_NO_ANSWER = [5, 6, 7, 28, 35, 56];
 const ASSET_BYTES_READ = 256 << 10;
 
-/** One sentence for each thing that the lesson needs and the lab has not. Throws an error if a file of the lesson cannot be read. */
-export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | undefined): Promise<string[]> {
+/** One sentence for each requirement of the lesson that the lab does not meet. Throws an error if a file of the lesson cannot be read. */
+export async function unmetRequirements(
+  lesson: Lesson,
+  lab: OpenLab,
+  machine: Machine | undefined,
+): Promise<string[]> {
   const read = (name: string | undefined) => (name === undefined ? [] : [readLessonFile(lesson, name)]);
   const { files, missing } = readAssets(lesson);
   const code = [
@@ -65,7 +69,7 @@ export async function lacksOf(lesson: Lesson, lab: OpenLab, machine: Machine | u
   ];
 }
 
-/** A registry is only asked whether it answers, because lessons name images that do not exist on purpose. */
+/** Only checks that the registry responds, because some lessons deliberately use images that do not exist. */
 async function unreachableImages(
   images: readonly string[],
   lab: OpenLab,
@@ -88,7 +92,7 @@ async function unreachableImages(
   return (await Promise.all(verdicts)).flat();
 }
 
-/** Asks from the node as the lesson's scripts would, which get no proxy. */
+/** Connects from the node without a proxy, as the lesson's scripts would. */
 export async function hostAnswers(host: string, machine: Pick<Machine, 'run'>): Promise<boolean> {
   const { code } = await machine.run([
     'curl',
@@ -100,7 +104,7 @@ export async function hostAnswers(host: string, machine: Pick<Machine, 'run'>): 
   return !CURL_NO_ANSWER.includes(code);
 }
 
-/** Asks from the node, with the mirrors and proxies of its engine. */
+/** Connects from the node, using the mirrors and proxies of its container runtime. */
 export async function registryAnswers(
   registry: string,
   { registryMirrors = [], insecureRegistries = [], env = {} }: EngineSettings,
@@ -109,7 +113,7 @@ export async function registryAnswers(
   if (insecureRegistries.includes(registry)) return true;
   const urls =
     registry === 'docker.io' ? [...registryMirrors, 'https://registry-1.docker.io'] : [`https://${registry}`];
-  // The options go by standard input, because a proxy's URL may hold a password.
+  // The options are passed on stdin, because a proxy URL may contain a password.
   const options = Object.entries({
     proxy: env.HTTPS_PROXY ?? '',
     noproxy: env.NO_PROXY ?? '',

@@ -37,7 +37,7 @@ const top = realpathSync(mkdtempSync(join(tmpdir(), 'kubelab-lessons-')));
 process.env.KUBELAB_HOME = join(top, 'home');
 after(() => rmSync(top, { recursive: true }));
 
-/** Writes the files into a new folder, and returns the path of its part `course`. */
+/** Writes the files into a new folder, and returns the path of its `course` subfolder. */
 function write(files: Readonly<Record<string, string | Buffer | object>>): string {
   const folder = mkdtempSync(join(top, 'case-'));
   for (const [name, content] of Object.entries(files)) {
@@ -50,7 +50,7 @@ function write(files: Readonly<Record<string, string | Buffer | object>>): strin
   return join(folder, 'course');
 }
 
-test('a course has the order of its structure.json, and a folder without one that of its names', () => {
+test('lessons are ordered by structure.json, or by name without one', () => {
   const lessons = { 'course/a/index.json': {}, 'course/b/index.json': {}, 'course/c/d/index.json': {} };
   const names = (folder: string) => lessonFolders(folder).map((each) => basename(each));
   assert.deepEqual(names(write(lessons)), ['a', 'b', 'd']);
@@ -63,7 +63,7 @@ test('a course has the order of its structure.json, and a folder without one tha
   assert.throws(() => foldersNamed(join(course, 'c/e')), /no lesson or folder named/);
 });
 
-test('files with a byte-order mark, in UTF-16 or with CRLF are read as the clean ones', () => {
+test('files with a byte-order mark, in UTF-16 or with CRLF are read like plain UTF-8', () => {
   const index = Buffer.from(
     '\ufeff{"title":"Ü","details":{"assets":{"host01":[{"file":"a.sh"}]}}}',
     'utf16le',
@@ -77,7 +77,7 @@ test('files with a byte-order mark, in UTF-16 or with CRLF are read as the clean
   assert.equal(readAssets(lesson).files[0]?.bytes.toString(), '#!/bin/sh\ntrue\n');
 });
 
-test('a mistake in index.json is told with its file and its field, whatever the JSON', () => {
+test('an error in index.json names the file and the field, for any JSON input', () => {
   const course = write({ 'course/index.json': { details: { steps: [{}, { verify: 7 }] } } });
   assert.throws(() => readLesson(course), /index\.json: details\.steps\[1\]\.verify is not text/);
   const value = fc.jsonValue({ maxDepth: 2 });
@@ -92,7 +92,7 @@ test('a mistake in index.json is told with its file and its field, whatever the 
   );
 });
 
-test("a backend names one of Killercoda's two clusters, or none", () => {
+test("the backend selects one of Killercoda's two clusters, or none", () => {
   const images = [
     'kubernetes-kubeadm-1node-4GB',
     'kubernetes-kubeadm-2nodes',
@@ -143,7 +143,7 @@ test('a lesson that lists no assets gets its manifests and scripts in ~/assets',
   assert.deepEqual(placed({}), [[], []]);
 });
 
-test('LEARN-4 a script or an asset outside the lesson is refused, also by way of a link', () => {
+test('LEARN-4 a script or an asset outside the lesson is rejected, even through a symbolic link', () => {
   const course = write({
     secret: 'x',
     'course/index.json': { details: { assets: { host01: [{ file: '../../secret' }] } } },
@@ -177,7 +177,7 @@ test('a hidden asset is copied if it is listed by name and really is in the fold
   for (const file of ['.env', '../.env', '.v*']) assert.throws(() => placed(file), /is a hidden file/);
 });
 
-test('consent holds for the real path of a lesson and for one driver, and the course needs none', () => {
+test("consent applies to a lesson's resolved path and one driver, and built-in lessons need none", () => {
   const course = write({ 'course/a/index.json': {}, 'course/b/index.json': {} });
   symlinkSync('a', join(course, 'link'));
   const asked = (driver: Driver) =>
@@ -240,7 +240,7 @@ test('a page waits for a background script that ends by waiting for pods, but no
   assert.ok(!ends('kubectl wait --for=condition=Ready pod/a\nkubectl port-forward a 80'));
 });
 
-test('links show their lines, images come from files alone, and no link runs a script', () => {
+test('links embed their lines, images only come from files, and no link can run a script', () => {
   const text =
     '[a](../../x.ts#two) [b](../../x.ts#L1) [c](../../x.ts#none) [d](javascript:x) ![e](p.png) ![f](https://example.com/f.png)';
   const course = write({
@@ -267,7 +267,7 @@ test('links show their lines, images come from files alone, and no link runs a s
   assert.deepEqual(broken, ['../../x.ts#none']);
 });
 
-test('LEARN-3 a passed step keeps its record, also when a step is put before it, and the reports show it', () => {
+test('LEARN-3 a passed step keeps its record when a step is inserted before it, and the reports show it', () => {
   const steps = [
     { title: 'New <&>', text: 'new.md' },
     { title: 'Old', text: 'old.md' },
@@ -292,8 +292,8 @@ test('LEARN-3 a passed step keeps its record, also when a step is put before it,
   );
 });
 
-test('every step that commit bf6499fe recorded is reported, and survives a change', (t) => {
-  // That commit's `changeProgress` wrote the file, for every step of its course.
+test('progress that an earlier version recorded is reported, and survives an update', (t) => {
+  // The fixture was written by an earlier version, and covers every step of its course.
   const text = readFileSync(new URL('../testdata/progress-bf6499fe.json', import.meta.url), 'utf8');
   const { lessons } = JSON.parse(text) as Progress;
   mkdirSync(dirname(progressFile()), { recursive: true });
@@ -319,7 +319,7 @@ test('every step that commit bf6499fe recorded is reported, and survives a chang
   }
 });
 
-test('a progress of a newer version, or a damaged one, is refused and left as it is', () => {
+test('a progress file that is corrupt or from a newer version is rejected and not changed', () => {
   changeProgress((progress) => progress);
   assert.deepEqual(readProgress(), NO_PROGRESS);
   for (const [text, refusal] of [

@@ -12,7 +12,7 @@ const COURSE = join(ROOT, 'lessons');
 const TEXT_BYTES_MAX = 256 << 10;
 const ASSETS_BYTES_MAX = 64 << 20;
 const COURSE_DEPTH_MAX = 4;
-/** Authors who try their scripts in the lesson's folder write `assets/web.yaml`, and list no assets. */
+/** The default assets. Authors who test their scripts in the lesson's folder often refer to `assets/web.yaml` without listing it. */
 const UNLISTED: Asset = {
   nodeIndex: 0,
   file: '**/*.{yaml,yml,json,sh}',
@@ -21,7 +21,7 @@ const UNLISTED: Asset = {
 };
 
 export interface Lesson extends Scenario {
-  /** The name of a lesson of kubelab's course, and the folder of any other. */
+  /** The name of a built-in lesson, or the folder of any other lesson. */
   readonly id: string;
   readonly folder: string;
 }
@@ -65,7 +65,7 @@ export function lessonFolders(folder = COURSE, depth = 0): string[] {
   return [...new Set(names.flatMap((name) => lessonFolders(join(folder, name), depth + 1)))];
 }
 
-/** The lessons that a word of the command line stands for: one of the course by its name, or those of a folder. */
+/** Resolves an argument, which is the name of a built-in lesson or a path, to lesson folders. */
 export function foldersNamed(word: string): string[] {
   const names = lessonFolders().map((folder) => basename(folder));
   if (names.includes(word)) return [join(COURSE, word)];
@@ -100,7 +100,7 @@ export function readAssets(lesson: Lesson): { readonly files: AssetFile[]; reado
   const missing: string[] = [];
   let byteCount = 0;
   for (const asset of lesson.assets.length > 0 ? lesson.assets : [UNLISTED]) {
-    // A pattern may lead up from a folder `assets` that does not exist.
+    // A pattern may start with `../` even if the `assets` folder does not exist.
     const [, ups = '', pattern = ''] = /^((?:\.\.\/)*)(.*)$/.exec(asset.file) ?? [];
     const from = resolve(cwd, ups);
     const paths = globSync(pattern, { cwd: from })
@@ -129,21 +129,21 @@ export function isFile(path: string): boolean {
   return existsSync(path) && statSync(path).isFile();
 }
 
-/** Whether the file lies below the folder, and in none of its hidden parts. Links are followed. */
+/** Whether the file is inside the folder, and no part of its path is hidden. Symbolic links are resolved. */
 export function isWithin(folder: string, path: string): boolean {
   return !relative(folder, realpathSync(path))
     .split(sep)
     .some((part) => part.startsWith('.'));
 }
 
-/** Text as people save it, with the line ends that bash needs. */
+/** Reads a text file in any common encoding, and converts its line endings to LF for bash. */
 export function readTextFile(path: string): string {
   if (statSync(path).size > TEXT_BYTES_MAX)
     throw new Error(`${path} is larger than ${TEXT_BYTES_MAX >> 10} KiB`);
   return decodeText(readFileSync(path), path).replaceAll(/\r\n?/g, '\n');
 }
 
-/** LEARN-4: only files of the lesson or of its course get into the lab, from where a script could send them anywhere. */
+/** LEARN-4: only files of the lesson or its course are copied into the lab, because a script there could upload them anywhere. */
 function ownFile({ folder }: Lesson, path: string): string {
   if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} names ${path}, which is not a file`);
   const above = [dirname(folder), dirname(dirname(folder))];

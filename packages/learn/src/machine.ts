@@ -1,4 +1,4 @@
-/** A node as the machine of a lesson: its tools, its files and the scripts that run on it. The folder `inside/` has what runs there. */
+/** Installs a lesson's tools and files on a node, and runs its scripts there. The code that runs on the node is in `inside/`. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { pack } from 'tar-stream';
 import type { AssetFile } from './lesson.ts';
 
 const INSIDE = join(import.meta.dirname, 'inside');
-/** Nothing of the user's environment gets into a lesson. */
+/** A lesson does not inherit the user's environment variables. */
 const CLEAN = ['env', '-i', 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'];
 /** Where a lesson sees the files of `inside/`. */
 export const KIT = '/run/lesson/kit';
@@ -25,7 +25,7 @@ const LAST_OUTPUT_MS = 500;
 
 const PROGRAMS: Readonly<Record<string, string>> = {
   'bin/k': 'exec kubectl "$@"',
-  // The client is spared when the processes of a lesson are ended, because it may be what begins the next one.
+  // Without KUBELAB_LESSON, the client survives the cleanup between lessons, which it may have triggered itself.
   'bin/kubelab': `exec env -u KUBELAB_LESSON node --no-warnings ${KIT}/client.ts kubelab "$@"`,
   'bin/ssh': `exec node --no-warnings ${KIT}/client.ts ssh "$@"`,
   'bin/sudo':
@@ -33,7 +33,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   'spare/vim': 'exec vi "$@"',
 };
 
-/** A `block` is one of a step's text, which stands for a solution that has no script. */
+/** A `block` is a code block from a step's text. It serves as the solution if the step has no solution script. */
 export type ScriptKind = 'verify' | 'background' | 'foreground' | 'solution' | 'block';
 
 export interface Outcome {
@@ -57,7 +57,7 @@ export class Machine {
     this.#folder = `${lab.driver.pathsOf(lab, requireMember(lab.plan, node)).data}/lesson`;
   }
 
-  /** The words that run a script of `inside/` on the node. */
+  /** The command line that runs a script from `inside/` on the node. */
   kitCommand(script: string, args: readonly string[], options?: TerminalOptions): Promise<readonly string[]> {
     return this.#onNode(['sh', `${this.#folder}/kit/${script}`, ...args], options);
   }
@@ -71,7 +71,7 @@ export class Machine {
     return outcomeOf(await this.kitCommand('enter.sh', args), input, onOutput);
   }
 
-  /** A script that takes longer than its limit ends with 124. */
+  /** A script that exceeds its time limit exits with 124. */
   runScript(
     kind: ScriptKind,
     text: string,
@@ -86,7 +86,7 @@ export class Machine {
     return this.#test('-e', describeLab(this.#lab.plan).usesHostPrograms ? ALLOWLIST_MARK : '/');
   }
 
-  /** Gives the node its tools, and removes what the last lesson has left. `programs` are the machine's own, by their names in the lab. */
+  /** Installs the tools on the node and cleans up after the previous lesson. `programs` maps command names to programs on the host. */
   async renew(programs: Readonly<Record<string, string>>): Promise<void> {
     const { folder, plan } = this.#lab;
     if (!(await this.isUsable()))
@@ -124,12 +124,12 @@ export class Machine {
     this.#require(await this.run(['tar', '-xf', '-', '-C', '/'], await buffer(archive)));
   }
 
-  /** Makes the cluster like the one of Killercoda that a lesson names. */
+  /** Adjusts the cluster to match one of Killercoda's. */
   async shapeCluster(cluster: string): Promise<void> {
     this.#require(await this.run(['sh', `${KIT}/cluster.sh`, cluster]));
   }
 
-  /** Those of the programs that a lesson cannot call. */
+  /** Returns the programs that are not installed on the node. */
   async missing(programs: readonly string[]): Promise<string[]> {
     const script = 'for each; do command -v "$each" >/dev/null || echo "$each"; done';
     const { stdout } = this.#require(await this.run(['sh', '-c', script, 'sh', ...programs]));
@@ -152,7 +152,7 @@ export class Machine {
   }
 }
 
-/** Lessons count on kubeadm's names for the cluster and the context. The text is JSON, or YAML once kubectl has changed it. */
+/** Lessons expect kubeadm's names for the cluster and the context. The text is JSON, or YAML once kubectl has changed it. */
 export function kubeconfigWithin(text: string, labName: string, server: string): string {
   const name = new RegExp(
     `(?<=(?:name|cluster|context)"?: "?(?:kubernetes-admin@)?)${labName}(?="?,?$)`,
@@ -167,7 +167,7 @@ export function start(
   env?: NodeJS.ProcessEnv,
 ): ChildProcessWithoutNullStreams {
   const child = spawn(command, args, { detached: true, env: { ...process.env, ...env } });
-  // A program that has ended reads no more, which its exit code tells.
+  // Writing to a program that has exited fails, and its exit code is the better error.
   child.stdin.on('error', () => undefined);
   return child;
 }
@@ -185,7 +185,7 @@ export function printable(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/(?![\n\t])\p{Cc}/gu, '');
 }
 
-/** The last line that says something, which a ruler does not. */
+/** The last line that contains a letter or digit, which skips separator lines. */
 export function lastLine(text: string): string {
   const lines = printable(text).split('\n');
   return (lines.findLast((line) => /[\p{L}\p{N}]/u.test(line)) ?? '').trim().slice(0, 500);

@@ -1,4 +1,4 @@
-/** The texts of a lesson's page, with the files that their links and images lead to. */
+/** Reads the texts of a lesson's page, and embeds the files that their links and images refer to. */
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, extname, join, relative, resolve } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
@@ -8,7 +8,7 @@ import type { Page } from './core/scenario.ts';
 import { type Help, helpIn, isHelp } from './core/step-text.ts';
 import { isFile, isWithin, type Lesson, readLessonFile, readTextFile, ROOT } from './lesson.ts';
 
-/** An installed package has no sources, but copies in this folder of those that the course links to. */
+/** An installed package has no sources, so this folder has copies of the ones that the built-in lessons link to. */
 export const PACKED_SOURCES = 'dist/lesson-sources';
 
 const IMAGE_BYTES_MAX = 2 << 20;
@@ -37,7 +37,7 @@ export function readPageText(lesson: Lesson, page: Page): PageText {
   const broken: string[] = [];
   const read = (name: string | undefined) => (name === undefined ? [] : readMarkdown(lesson, name, broken));
   const whole = read(page.text);
-  // Only a step that is checked and names no file for its help has it taken out of the text.
+  // Help is only extracted from the text if the step has a check and no separate file for that help.
   const folded = (['hint', 'solution'] as const).filter(
     (help) => page.verify !== undefined && page[help] === undefined,
   );
@@ -64,7 +64,9 @@ function readMarkdown(lesson: Lesson, name: string, broken: string[]): TextNode[
   }
 }
 
-/** The page loads nothing by itself: an image on the web becomes a link, and what is neither on the web nor a file becomes its text. */
+/**
+ * The dashboard loads no remote content: a web image becomes a link, and a target that is neither a web URL nor a file becomes plain text.
+ */
 function withTarget(
   element: TextElement,
   lesson: Lesson,
@@ -100,13 +102,13 @@ function imageUrl(path: string): string | undefined {
   return `data:image/${type};base64,${readFileSync(path, 'base64')}`;
 }
 
-/** The fragment is the name of a region, or lines such as `L10-L20`. A heading of a Markdown file stands for the whole file. */
+/** The fragment is a region name or a line range such as `L10-L20`. For a Markdown file, the whole file is returned. */
 function linesOf(path: string, fragment: string): string | undefined {
   let lines: string[];
   try {
     lines = readTextFile(path).trimEnd().split('\n');
   } catch {
-    // The file is too large to be shown, or is no text.
+    // The file is too large to show, or is binary.
     return undefined;
   }
   if (fragment === '' || path.endsWith('.md')) return lines.join('\n');

@@ -1,4 +1,4 @@
-/** Leads a learner through a lesson, and records the progress. The command line and the tutor both use it, and keep nothing in memory. */
+/** Guides a learner through a lesson and records the progress. All state is in files, because the command line and the tutor share it. */
 import { realClock, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import type { TextNode } from '@kubelab/ui-common/lesson';
@@ -8,9 +8,9 @@ import type { Help } from './core/step-text.ts';
 import { followingFolder, type Lesson, readLesson } from './lesson.ts';
 import { readPageText } from './page-text.ts';
 import { changeProgress, isRunning, type Place, readPlace, readProgress, writePlace } from './records.ts';
-import { askCheck, enterPage, firstMachine, type Host, setStage, type Verdict } from './stage.ts';
+import { askCheck, enterPage, firstMachine, type Host, prepareLesson, type Verdict } from './stage.ts';
 
-/** A background script that takes longer may be one that never ends. */
+/** The wait is limited, because a background script may run forever. */
 const WAITS = { backgroundMs: 30_000, afterFailureMs: 10_000 };
 
 export interface Current {
@@ -24,7 +24,7 @@ export function currentOf({ folder }: OpenLab): Current | undefined {
   const place = readPlace(folder);
   if (place === undefined) return undefined;
   const lesson = readLesson(place.folder);
-  // The lesson may have lost steps since it was begun.
+  // Steps may have been removed from the lesson since it was started.
   const pageIndex = Math.min(place.pageIndex, lesson.pages.length - 1);
   const { preparingPid: pid } = place;
   const state = pid === undefined ? 'ready' : isRunning(pid) ? 'preparing' : 'interrupted';
@@ -54,7 +54,7 @@ export function requireIdle({ folder }: OpenLab): void {
 export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<void> {
   await host.approve(lesson);
   requireIdle(lab);
-  // A progress that cannot be read is to be told before the work, and not at its first success.
+  // Report an unreadable progress file now, rather than when the learner passes the first step.
   readProgress();
   const place = {
     version: 1,
@@ -65,10 +65,10 @@ export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<v
   } as const;
   const first = { ...place, pageIndex: 0, shownMs: 0, found: '', helps: [], preparingPid: process.pid };
   writePlace(lab.folder, first);
-  await turnTo(lab, lesson, { ...first, lacks: await setStage(lab, lesson, host) }, host);
+  await showPage(lab, lesson, { ...first, lacks: await prepareLesson(lab, lesson, host) }, host);
 }
 
-/** Asks the step's check, unless it has been passed. Undefined if the page has none, or the lab cannot run it. */
+/** Runs the step's check, unless it has already passed. Undefined if the page has no check, or the lab cannot run it. */
 export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   const { lesson, page, place } = requireCurrent(lab);
   const machine = firstMachine(lab);
@@ -76,7 +76,7 @@ export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   if (place.passed.includes(place.pageIndex)) return { isDone: true, found: place.found };
   const verdict = await askCheck(machine, lesson, page.verify);
   const now = currentOf(lab);
-  // The learner may have gone on meanwhile, and a cluster that is being reset passes many a check.
+  // Discard the result if the learner has moved on, because many checks pass while a cluster is being reset.
   if (now?.state !== 'ready' || now.place.round !== place.round || now.place.pageIndex !== place.pageIndex)
     return verdict;
   if (now.place.passed.includes(place.pageIndex)) return { isDone: true, found: now.place.found };
@@ -97,7 +97,7 @@ export function help(lab: OpenLab, kind: Help): readonly TextNode[] {
   return text;
 }
 
-/** Goes to the next page, or from the last one to the next lesson. Returns what keeps it from that. */
+/** Moves to the next page, or from the last page to the next lesson. Returns the failed check or 'end' if it cannot. */
 export async function next(
   lab: OpenLab,
   host: Host,
@@ -112,11 +112,11 @@ export async function next(
     return following === undefined ? 'end' : begin(lab, readLesson(following), host).then(() => undefined);
   }
   const place = page.verify === undefined ? pass(current) : current.place;
-  await turnTo(lab, lesson, { ...place, pageIndex: place.pageIndex + 1 }, host);
+  await showPage(lab, lesson, { ...place, pageIndex: place.pageIndex + 1 }, host);
   return undefined;
 }
 
-async function turnTo(lab: OpenLab, lesson: Lesson, place: Place, host: Host): Promise<void> {
+async function showPage(lab: OpenLab, lesson: Lesson, place: Place, host: Host): Promise<void> {
   const fresh = { ...place, found: '', helps: [] };
   writePlace(lab.folder, { ...fresh, preparingPid: process.pid });
   const options = { ...WAITS, onOutput: (text: string) => host.tell(text) };

@@ -1,6 +1,6 @@
 /**
- * The files that the command and the tutor share: the learner's progress, the trusted lessons, and the place in the current lesson. Each
- * change reads and writes without waiting in between, so that neither process writes back what it read before a check.
+ * The files that the command and the tutor share: the learner's progress, the trusted lessons, and the position in the current lesson. Each
+ * update is a synchronous read and write, so that neither process overwrites a file with stale data.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ import { decodeText } from '@kubelab/component-base/text';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { NO_PROGRESS, type Progress, PROGRESS_VERSION } from './core/progress.ts';
 
-/** The place in a lesson belongs to the lab's present state, and is deleted with the lab. */
+/** The position in the current lesson. It is stored in the lab's folder, and deleted with the lab. */
 export interface Place {
   readonly version: 1;
   readonly folder: string;
@@ -21,12 +21,12 @@ export interface Place {
   readonly shownMs: number;
   /** The pages that were passed in this round. */
   readonly passed: readonly number[];
-  /** What the page's last check found, and the help that was asked for on it. */
+  /** The output of the page's last check, and the kinds of help that the learner has requested. */
   readonly found: string;
   readonly helps: readonly string[];
 }
 
-/** The progress lies beside the labs' folders, so that `down` leaves it. */
+/** The progress is stored outside the lab's folder, so that it survives `down`. */
 export function progressFile(): string {
   return join(labHome(), 'lesson-progress.json');
 }

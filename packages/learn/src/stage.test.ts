@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { failuresOf } from './stage.ts';
 
@@ -10,7 +10,7 @@ async function failures(
   background: Promise<string[]>,
   foreground: Promise<string[]>,
 ): Promise<string[]> {
-  // A script's process keeps the command alive, and a promise does not.
+  // A real script's process would keep the event loop alive, but these promises do not.
   const alive = setInterval(() => undefined, 1000);
   t.after(() => clearInterval(alive));
   const all: string[] = [];
@@ -19,7 +19,7 @@ async function failures(
   return all;
 }
 
-test('a foreground script is given up when the background script has failed', async (t) => {
+test('the wait for a foreground script is limited after the background script has failed', async (t) => {
   assert.deepEqual(await failures(t, Promise.resolve(['failed']), endless), ['failed', 'given up']);
 });
 
@@ -27,6 +27,6 @@ test('a foreground script is waited for when the background script has succeeded
   assert.deepEqual(await failures(t, Promise.resolve([]), delay(50, ['late'])), ['late']);
 });
 
-test('a background script that never ends holds nobody, and is no failure', async (t) => {
+test('a background script that never exits neither blocks the page nor counts as a failure', async (t) => {
   assert.deepEqual(await failures(t, endless, Promise.resolve(['failed'])), ['failed']);
 });

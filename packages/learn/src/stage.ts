@@ -1,11 +1,11 @@
-/** Sets a lab up for a lesson and its pages, and asks their checks. The player and `--verify` share it. */
+/** Prepares a lab for a lesson and its pages, and runs their checks. The player and `--verify` share this code. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { OpenLab } from '@kubelab/lab';
 import { describeLab, LESSON_NODES } from '@kubelab/lab/plan';
 import type { Page } from './core/scenario.ts';
-import { lacksOf } from './lacks.ts';
+import { unmetRequirements } from './lacks.ts';
 import { isBuiltIn, type Lesson, readAssets, readLessonFile } from './lesson.ts';
 import { lastLine, Machine, type Outcome } from './machine.ts';
 import { playerFolder } from './records.ts';
@@ -15,13 +15,13 @@ const FOREGROUND_SECONDS = 300;
 /** The exit code of `timeout`. */
 export const TIMED_OUT = 124;
 
-/** What the command line does for a lesson. */
+/** The services that the command line provides to a lesson. */
 export interface Host {
   /** Asks the user before a third-party lesson starts. Throws an error if it may not run. */
   approve(lesson: Lesson): Promise<void>;
-  /** Brings the cluster and its members back to how the lab began. */
+  /** Resets the lab to its initial state. */
   reset(): Promise<void>;
-  /** The programs of this machine that a node in namespaces is to have, by name. */
+  /** The host programs to make available on a netns node, by name. */
   programs(): Promise<Readonly<Record<string, string>>>;
   /** Makes `kubelab` and `ssh` work within the lab. */
   startTutor(): void;
@@ -30,9 +30,9 @@ export interface Host {
 }
 
 export interface Waits {
-  /** For the background script, once the foreground script has ended. */
+  /** How long to wait for the background script after the foreground script has exited. */
   readonly backgroundMs: number;
-  /** For the foreground script, once the background script has failed. */
+  /** How long to wait for the foreground script after the background script has failed. */
   readonly afterFailureMs: number;
 }
 
@@ -41,19 +41,19 @@ export interface Verdict {
   readonly found: string;
 }
 
-/** The machine of the terminal and the scripts. A hollow lab has none. */
+/** The node that runs the terminal and the scripts. Undefined in a hollow lab. */
 export function firstMachine(lab: OpenLab): Machine | undefined {
   return describeLab(lab.plan).hasContainers ? new Machine(lab, LESSON_NODES[0]) : undefined;
 }
 
-/** Makes the cluster and the nodes new and gives them the lesson's files. Returns what the lesson needs and the lab has not. */
-export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promise<string[]> {
+/** Resets the cluster and the nodes, and copies the lesson's files. Returns the requirements that the lab does not meet. */
+export async function prepareLesson(lab: OpenLab, lesson: Lesson, host: Host): Promise<string[]> {
   const first = firstMachine(lab);
   const programs = await host.programs();
-  // The last lesson's processes end before the reset, because they may still write to the cluster.
+  // The previous lesson's processes are killed before the reset, because they may still write to the cluster.
   await first?.renew(programs);
   host.startTutor();
-  const lacks = await lacksOf(lesson, lab, first);
+  const lacks = await unmetRequirements(lesson, lab, first);
   if (lacks.length > 0)
     host.tell(
       `This lesson needs features that the lab does not provide:\n${lacks.map((lack) => `  - ${lack}\n`).join('')}`,
@@ -78,7 +78,7 @@ export async function setStage(lab: OpenLab, lesson: Lesson, host: Host): Promis
   return lacks;
 }
 
-/** Runs the page's scripts, and yields a sentence as soon as one has failed. */
+/** Runs the page's scripts, and yields a message as soon as one fails. */
 export function enterPage(
   lab: OpenLab,
   lesson: Lesson,
@@ -104,8 +104,8 @@ export function enterPage(
 }
 
 /**
- * Whether a background script is known to end, so that the page can wait for it however slow the machine is. That holds for kubelab's own
- * lessons, and for a script whose last command waits for the cluster. Others may run forever on purpose.
+ * Whether a background script is known to exit, so that it is safe to wait for on a slow machine. This is true for built-in lessons, and
+ * for a script whose last command waits for the cluster. Others may run forever on purpose.
  */
 export function endsByItself(lesson: Lesson, script: string): boolean {
   const commands = readLessonFile(lesson, script)
@@ -118,7 +118,7 @@ export function endsByItself(lesson: Lesson, script: string): boolean {
   );
 }
 
-/** Yields the failures of two scripts that run side by side, in the order of their ends. One that outlasts its wait is left running. */
+/** Yields the failures of two concurrent scripts in the order that they exit. A script that exceeds its wait keeps running. */
 export async function* failuresOf(
   background: Promise<string[]>,
   foreground: Promise<string[]>,

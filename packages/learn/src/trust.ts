@@ -9,7 +9,7 @@ import { readTrusted } from './records.ts';
 
 const FILE_BYTES_MAX = 1 << 20;
 
-/** Consent holds for a real path and a driver, because what a lesson can do depends on the driver. */
+/** Consent applies to one resolved path and one driver, because what a lesson can do depends on the driver. */
 export function needsConsent(lesson: Lesson, driver: Driver): boolean {
   return !isBuiltIn(lesson) && readTrusted()[lesson.folder]?.includes(driver) !== true;
 }

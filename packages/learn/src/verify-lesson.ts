@@ -1,4 +1,4 @@
-/** Tells an author whether each check of a lesson is red before the work, refuses a wrong solution, and is green after the right one. */
+/** Tests that each check of a lesson fails at first, fails after the wrong solution, and passes after the right one. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { must } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
@@ -7,21 +7,21 @@ import { commandsIn } from './core/step-text.ts';
 import { type Lesson, readLessonFile } from './lesson.ts';
 import type { Machine } from './machine.ts';
 import { readPageText } from './page-text.ts';
-import { askCheck, enterPage, failureOf, firstMachine, type Host, setStage } from './stage.ts';
+import { askCheck, enterPage, failureOf, firstMachine, type Host, prepareLesson } from './stage.ts';
 
 const WAITS = { backgroundMs: 120_000, afterFailureMs: 30_000 };
 const SCRIPT_SECONDS = 180;
-/** A block of a text may be one that runs until it is interrupted, such as `kubectl get -w`. */
+/** A code block may run until it is interrupted, such as `kubectl get -w`. */
 const BLOCK_SECONDS = 60;
 const POLL_MS = 500;
 
 export interface Finding {
-  /** A note is neither good nor bad by itself. */
+  /** A note is only informational. */
   readonly verdict: 'ok' | 'FAILED' | 'note';
   readonly text: string;
 }
 
-/** Plays the lesson as a learner would, and records no progress. It ends at a step that stays red, as the next ones build on it. */
+/** Runs the lesson as a learner would, without recording progress. It stops at a step that fails, because later steps depend on it. */
 export async function* verifyLesson(
   lab: OpenLab,
   lesson: Lesson,
@@ -30,12 +30,12 @@ export async function* verifyLesson(
 ): AsyncGenerator<Page | Finding> {
   const machine = must(firstMachine(lab), 'the lab has containers');
   await host.approve(lesson);
-  await setStage(lab, lesson, host);
+  await prepareLesson(lab, lesson, host);
   for (const page of lesson.pages) {
     yield page;
     for (const url of readPageText(lesson, page).broken)
       yield { verdict: 'FAILED', text: `the link to ${url} is broken` };
-    // The scripts of other authors often end with the code of a command that may fail.
+    // This is only a note, because third-party scripts often end with a command that may fail harmlessly.
     for await (const text of enterPage(lab, lesson, page, WAITS)) yield { verdict: 'note', text };
     if (!(yield* verifyPage(machine, lesson, page, waitMs))) return;
   }

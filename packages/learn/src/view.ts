@@ -1,4 +1,4 @@
-/** What the page and the command line show of the course and of the present lesson. */
+/** What the dashboard and the command line show about the course and the current lesson. */
 import type { OpenLab } from '@kubelab/lab';
 import { describeLab } from '@kubelab/lab/plan';
 import type { CourseRow, CurrentLesson, LessonView } from '@kubelab/ui-common/lesson';

@@ -11,7 +11,7 @@ import { type BackupHeader, readHeader, SNAPSHOT, unpackBackup, writeBackup } fr
 const PLAN = { name: 'shop', driver: 'hollow', members: [{ kind: 'etcd', index: 1 }] } as unknown as LabPlan;
 const HEADER: BackupHeader = { format: 'kubelab-backup', version: 1, madeAt: '', plan: PLAN };
 
-suite('the file of a backup', () => {
+suite('backup files', () => {
   let folder = '';
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
@@ -30,7 +30,7 @@ suite('the file of a backup', () => {
     return path;
   }
 
-  test('gives back what was put in, and is readable by its owner alone', async () => {
+  test('restore their contents, and are readable only by their owner', async () => {
     const path = await written('whole');
     assert.equal((await stat(path)).mode & 0o777, 0o600);
     assert.deepEqual(await readHeader(path), HEADER);
@@ -40,7 +40,7 @@ suite('the file of a backup', () => {
     assert.equal(await readFile(join(target, SNAPSHOT), 'utf8'), 'keys and values');
   });
 
-  test('keeps the holes of a file', { skip: process.platform !== 'linux' }, async () => {
+  test('preserve sparse files', { skip: process.platform !== 'linux' }, async () => {
     const disk = join(folder, 'lab/images/disk.img');
     await mkdir(join(folder, 'lab/images'), { recursive: true });
     await writeFile(disk, 'start');
@@ -52,7 +52,7 @@ suite('the file of a backup', () => {
     assert.deepEqual([size, blocks * 512 < 1e6], [500e6, true]);
   });
 
-  test('is not there when it could not be written whole', async () => {
+  test('are not left behind if writing fails', async () => {
     const scratch = await mkdtemp(join(folder, 'empty-'));
     const path = join(folder, 'half');
     // The snapshot file does not exist.
@@ -63,7 +63,7 @@ suite('the file of a backup', () => {
     );
   });
 
-  test('is refused with its reason when it is damaged, foreign or of a later version', async () => {
+  test('are rejected with a reason if they are corrupt, of another format, or from a newer version', async () => {
     const bytes = await readFile(await written('good'));
     const path = join(folder, 'bad');
     const stranger = pack();

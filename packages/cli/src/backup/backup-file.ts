@@ -22,8 +22,8 @@ import {
 import { extract } from 'tar-stream';
 
 /**
- * A backup of a lab in one file: a tar packed with gzip, whose checksum reveals damage. It starts with a header that names its format,
- * followed by the store's snapshot and the lab's folders under their own names.
+ * A backup is a gzipped tar file, so the gzip checksum detects corruption. It contains this header, the etcd snapshot, and the lab's
+ * folders, in that order.
  */
 export interface BackupHeader {
   readonly format: 'kubelab-backup';
@@ -34,7 +34,7 @@ export interface BackupHeader {
 
 const HEADER = 'kubelab-backup.json';
 export const SNAPSHOT = 'store.db';
-/** Archives of the engine's volumes, where claims have their data in such. */
+/** The folder with one archive for each Docker volume that holds persistent volume data. */
 export const VOLUMES = 'volumes';
 const HEADER_BYTES_MAX = 4 << 20;
 const ENTRIES_MAX = 10_000_000;
@@ -50,7 +50,7 @@ interface Contents {
   readonly folders: readonly string[];
 }
 
-/** Writes the file whole or not at all, readable by its owner alone. Returns messages about files that could not be read completely. */
+/** Writes the backup atomically, readable only by its owner. Returns warnings about files that could not be read completely. */
 export async function writeBackup(path: string, contents: Contents): Promise<string[]> {
   const { header, scratch, scratchFolders = [], labFolder, folders } = contents;
   await writeFile(join(scratch, HEADER), JSON.stringify(header, undefined, 2));
@@ -85,7 +85,7 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
   }
 }
 
-/** Throws an error with one sentence when the file is not a backup that this version can read. */
+/** Throws an error if the file is not a backup that this version can read. */
 export async function readHeader(path: string): Promise<BackupHeader> {
   const text = await readFirstEntry(path);
   const header = attempt(
@@ -102,7 +102,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   const entries = extract();
   const source = createReadStream(path);
   let readError: Error | undefined;
-  // An error further down the pipeline ends the source too. Only errors of the system are about reading.
+  // An error later in the pipeline also destroys the source. Only a system call error means that the file could not be read.
   source.once('error', (error) => (readError = 'syscall' in error ? error : undefined));
   // Fails as soon as the first entry has been read, because the rest of the file is not needed.
   const feeding = pipeline(source, createGunzip(), entries).catch(() => undefined);
@@ -114,7 +114,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
       return (await buffer(entry)).toString('utf8');
     }
   } catch (error) {
-    // Otherwise the file is not packed with gzip, is no tar, or is cut off.
+    // Any other error means that the file is not a gzipped tar, or is truncated.
     if (error instanceof TarRefusal) throw error;
   } finally {
     source.destroy();
@@ -124,7 +124,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   return undefined;
 }
 
-/** The names of folders are derived from kinds, numbers, node names, hosts and processes, so all have to be valid. */
+/** Validates every field of the plan that becomes part of a folder name. */
 function isPlan(plan: unknown): plan is LabPlan {
   const { name, driver, members } = (plan ?? {}) as Partial<LabPlan>;
   return (
@@ -145,9 +145,9 @@ function isPlan(plan: unknown): plan is LabPlan {
   );
 }
 
-/** Unpacks the whole backup into an empty folder. Nothing is unpacked from a file that is damaged, too large, or leads out of it. */
+/** Unpacks a backup into an empty folder. Nothing is unpacked if the file is corrupt, too large, or has paths that escape the folder. */
 export async function unpackBackup(path: string, folder: string): Promise<void> {
-  await requireSound(path, folder);
+  await validateBackup(path, folder);
   const exact = isGnuTar() ? EXACT.extract : [];
   const tar = runTar(['--extract', ...exact, '--preserve-permissions', '--file', '-', '-C', folder]);
   const [, { code, lines }] = await Promise.all([
@@ -162,7 +162,7 @@ export async function unpackBackup(path: string, folder: string): Promise<void> 
 }
 
 /** Checks every entry, and reads to the end of the file, where the checksum is. */
-async function requireSound(path: string, folder: string): Promise<void> {
+async function validateBackup(path: string, folder: string): Promise<void> {
   const limits = { file: path, entriesMax: ENTRIES_MAX, bytesMax: await freeBytes(folder) };
   const rules: TarRules = {
     ...limits,
@@ -177,7 +177,7 @@ async function requireSound(path: string, folder: string): Promise<void> {
   };
   const unpacked = createGunzip();
   try {
-    // The check ends the pipeline when it refuses, and meets the errors of reading itself.
+    // Pipeline errors can be ignored here, because `checkTar` either caused them or sees them too.
     const reading = pipeline(createReadStream(path), unpacked).catch(() => undefined);
     await Promise.all([checkTar(unpacked, rules), reading]);
   } catch (error) {
@@ -186,7 +186,7 @@ async function requireSound(path: string, folder: string): Promise<void> {
   }
 }
 
-/** Where tar is not GNU's, as on a Mac, the data of claims is in volumes of the engine, whose containers have that one. */
+/** macOS has no GNU tar. It does not need its options either, because there the volume data is archived inside containers. */
 function isGnuTar(): boolean {
   return spawnSync('tar', ['--version'], { encoding: 'utf8' }).stdout?.includes('GNU tar');
 }

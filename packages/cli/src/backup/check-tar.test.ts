@@ -25,7 +25,7 @@ const symlink = (name: string, linkname: string): Entry => ({ name, linkname, ty
 const hardLink = (name: string, linkname: string): Entry => ({ name, linkname, type: 'link' });
 const CLAIM = 'data/shared-volumes/pvc-1';
 
-suite('archives of others', () => {
+suite('untrusted archives', () => {
   let [folder, path] = ['', ''];
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
@@ -51,7 +51,7 @@ suite('archives of others', () => {
     content: JSON.stringify([{ Config: 'c.json', RepoTags: ['web:1'], Layers: [layer] }]),
   });
 
-  test('a backup whose names or links lead out is refused before anything is written', async () => {
+  test('a backup with paths or links that escape the folder is rejected before anything is written', async () => {
     for (const entries of [
       [{ name: '../out' }],
       [{ name: join(folder, 'out') }],
@@ -71,7 +71,7 @@ suite('archives of others', () => {
       );
   });
 
-  test('links that pods made in their claims are restored, wherever they point', async () => {
+  test('symbolic links in volume data are restored, whatever their target', async () => {
     const inner = await tarOf([symlink('kubelet/volumes/pvc-1/a', '/etc')]);
     const entries = [
       symlink(`${CLAIM}/a`, '/etc'),
@@ -93,7 +93,7 @@ suite('archives of others', () => {
     assert.ok(gunzipSync(await readFile(path)).includes('user.colour=green'));
   });
 
-  test('an image archive may link inside itself, and not out', async () => {
+  test('an image archive may contain internal links, but no external ones', async () => {
     const good = [{ name: 'a/layer.tar' }, symlink('b/layer.tar', '../a/layer.tar'), manifest('b/layer.tar')];
     assert.deepEqual((await load(await tarOf(good))).images[0]?.tags, ['web:1']);
     for (const entry of [
@@ -109,7 +109,7 @@ suite('archives of others', () => {
     }
   });
 
-  test('what is too large is refused at its header, and so is mere filling', async () => {
+  test('oversized entries and excessive padding are rejected early', async () => {
     await assert.rejects(restore(await huge(2 ** 50)), /unpacked size exceeds/);
     await assert.rejects(load(gzipSync(await huge(65 * 2 ** 30))), /unpacked size exceeds/);
     await assert.rejects(load(gzipSync(Buffer.alloc(16 << 20))), /data that belongs to no entry/);

@@ -1,8 +1,8 @@
 import { isMarked, type Manifest } from './manifest.ts';
 
 /**
- * Decides which objects of a cluster were made by its users. The others appear by themselves in any cluster: facts about its machines,
- * defaults, and objects that controllers derive from users' objects. Pure.
+ * Decides which objects were created by users. The others exist in any cluster: runtime state, defaults, and objects that controllers
+ * derive from the users' objects. Pure.
  */
 
 /** Resources that only describe this cluster, as `resource.group`. */
@@ -36,7 +36,7 @@ const DEFAULTS: ReadonlySet<string> = new Set([
   'GatewayClass kubelab',
 ]);
 
-/** Every cluster has these namespaces, and a default account in each. They count once users have changed them. */
+/** Every cluster has these namespaces, each with a default ServiceAccount. They are only exported if a user has changed them. */
 const NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
 const ACCOUNT_FIELDS = ['imagePullSecrets', 'automountServiceAccountToken'];
 const LAB_CLASSES: Readonly<Record<string, string>> = {
@@ -44,20 +44,20 @@ const LAB_CLASSES: Readonly<Record<string, string>> = {
   shared: 'shared.storage.kubelab.dev',
 };
 
-/** Labels that API servers and controllers put on objects that they make and keep up to date. */
-const LABELS_OF_MADE = [
+/** Labels that mark objects as managed by an API server or a controller. */
+const MANAGED_LABELS = [
   'kubernetes.io/bootstrapping',
   'kube-aggregator.kubernetes.io/automanaged',
   'endpointslice.kubernetes.io/managed-by',
 ];
-const ANNOTATIONS_OF_MADE = [
+const MANAGED_ANNOTATIONS = [
   'apf.kubernetes.io/autoupdate-spec',
   'kubernetes.io/config.mirror',
   'kubelab.dev/member',
   'pv.kubernetes.io/provisioned-by',
 ];
 
-/** Whether objects of the resource can have been made by users. */
+/** Whether users can create objects of this resource. */
 export function isUsersResource({ resource, group }: { resource: string; group: string }): boolean {
   return !FACTS.has(group === '' ? resource : `${resource}.${group}`);
 }
@@ -69,7 +69,7 @@ export function builtInKind({ apiVersion, kind }: Manifest): string | undefined 
   return BUILT_IN_GROUPS.test(apiVersion) ? kind : undefined;
 }
 
-/** Whether a user made the object, as far as the object alone shows it. */
+/** Whether a user created the object, judging only by the object itself. */
 export function isUsersObject(object: Manifest): boolean {
   const { metadata } = object;
   const kind = builtInKind(object);
@@ -77,9 +77,9 @@ export function isUsersObject(object: Manifest): boolean {
   if (metadata.deletionTimestamp !== undefined) return false;
   if (ownerReferences.some(({ controller }) => controller === true)) return false;
   if (DEFAULTS.has(`${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`)) return false;
-  if (ANNOTATIONS_OF_MADE.some((key) => annotations[key] !== undefined)) return false;
+  if (MANAGED_ANNOTATIONS.some((key) => annotations[key] !== undefined)) return false;
   // EndpointSlices that a user made carry the label too, with another value.
-  if (LABELS_OF_MADE.some((key) => labels[key] !== undefined && !isForeignSlice(labels[key]))) return false;
+  if (MANAGED_LABELS.some((key) => labels[key] !== undefined && !isForeignSlice(labels[key]))) return false;
   switch (kind) {
     case 'ConfigMap':
       return name !== 'kube-root-ca.crt' && !(name === 'coredns' && isUnedited(object.data));
@@ -111,7 +111,7 @@ function isForeignSlice(manager: string | undefined): boolean {
 
 const GATEWAYS = 'gateway.networking.k8s.io';
 
-/** Every lab has the definitions of the Gateway API. They are only kept if users made objects of them. */
+/** Every lab has the Gateway API's CRDs. They are only exported if users have created objects of those kinds. */
 export function withoutUnusedGateways(objects: readonly Manifest[]): Manifest[] {
   const isUsed = objects.some(({ apiVersion }) => apiVersion.startsWith(`${GATEWAYS}/`));
   return objects.filter(
@@ -119,8 +119,8 @@ export function withoutUnusedGateways(objects: readonly Manifest[]): Manifest[] 
   );
 }
 
-/** Keeps Endpoints only where no Service with a selector makes them. */
-export function withoutMadeEndpoints(objects: readonly Manifest[]): Manifest[] {
+/** Drops the Endpoints that belong to a Service with a selector, because a controller creates those. */
+export function withoutManagedEndpoints(objects: readonly Manifest[]): Manifest[] {
   const selecting = new Set(
     objects
       .filter((object) => builtInKind(object) === 'Service' && object.spec?.selector !== undefined)

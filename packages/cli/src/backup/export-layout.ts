@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type { Manifest } from './manifest.ts';
 
 /**
- * Folders in the order in which `kubectl apply -R` reads them: definitions, then cluster-scoped objects, then the rest. The last folder has
- * objects that need the others (a pod needs its service account) or could refuse them (webhooks whose pods do not run yet). Pure.
+ * The folders in the order that `kubectl apply -R` reads them: CRDs, cluster-scoped objects, then namespaced objects. The last folder has
+ * objects that depend on the others (a pod needs its ServiceAccount) or could reject them (a webhook whose pods are not running yet).
  */
 export const DEFINITIONS = '1-definitions';
 const CLUSTER = '2-cluster';

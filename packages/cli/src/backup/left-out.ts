@@ -2,7 +2,7 @@ import { PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { isOfLab } from '../cluster/local-claims.ts';
 
-/** Names what a restored lab would seem to have, but whose files are not in a backup. */
+/** Lists the volumes and static pods whose objects are in a backup, but whose files are not. */
 export async function leftOutOfBackup(client: KubeClient): Promise<string[]> {
   const [{ items: volumes }, { items: pods }] = await Promise.all([
     client.list(PersistentVolume),
@@ -11,7 +11,7 @@ export async function leftOutOfBackup(client: KubeClient): Promise<string[]> {
   const data = volumes
     .filter((volume) => !isOfLab(volume))
     .map(({ metadata, spec: { hostPath, local, nfs, csi } }) => {
-      const place = (hostPath ?? local)?.path ?? nfs?.server ?? csi?.driver ?? 'not of the lab';
+      const place = (hostPath ?? local)?.path ?? nfs?.server ?? csi?.driver ?? 'unknown location';
       return `the data of volume ${metadata.name} (${place})`;
     });
   const manifests = pods

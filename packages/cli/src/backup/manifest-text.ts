@@ -1,12 +1,12 @@
 import { Document, visit } from 'yaml';
 import type { Manifest } from './manifest.ts';
 
-/** Text that some YAML readers take for a number, a date, a merge key or null. */
-const DOUBTFUL = /^[\d.+\-=<~]/;
+/** Strings that some YAML parsers would read as a number, a date, a merge key or null. */
+const AMBIGUOUS = /^[\d.+\-=<~]/;
 
 const MERGE = 'tag:yaml.org,2002:merge';
 
-/** An object as YAML for kubectl, which reads YAML 1.1: there a bare `yes` or `12:30` is not text. Pure. */
+/** Formats an object as YAML 1.1, which kubectl reads. In that version an unquoted `yes` or `12:30` is not a string. Pure. */
 export function manifestText(object: Manifest): string {
   const document = new Document(object, {
     version: '1.1',
@@ -16,7 +16,7 @@ export function manifestText(object: Manifest): string {
   });
   visit(document, {
     Scalar(_, node) {
-      if (typeof node.value === 'string' && DOUBTFUL.test(node.value) && !node.value.includes('\n'))
+      if (typeof node.value === 'string' && AMBIGUOUS.test(node.value) && !node.value.includes('\n'))
         node.type = 'QUOTE_DOUBLE';
     },
   });

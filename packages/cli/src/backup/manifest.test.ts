@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { parse } from 'yaml';
-import { isUsersObject, withoutMadeEndpoints, withoutUnusedGateways } from './cluster-objects.ts';
+import { isUsersObject, withoutManagedEndpoints, withoutUnusedGateways } from './cluster-objects.ts';
 import { fileOf } from './export-layout.ts';
-import { boundToLab, type Manifest, portable } from './manifest.ts';
 import { manifestText } from './manifest-text.ts';
+import { boundToLab, type Manifest, portable } from './manifest.ts';
 
 const LAB = { storageClass: 'standard', tolerationSeconds: [30] };
 
@@ -14,7 +14,7 @@ function manifest(kind: string, fields: Partial<Manifest> = {}, apiVersion = 'v1
 }
 
 suite('objects as manifests for another cluster', () => {
-  test('what this cluster gave a Service is left out, what its author chose stays', () => {
+  test('a Service loses the fields that the cluster assigned, and keeps those that its author set', () => {
     const spec = {
       clusterIP: '10.96.0.7',
       clusterIPs: ['10.96.0.7'],
@@ -32,7 +32,7 @@ suite('objects as manifests for another cluster', () => {
     assert.deepEqual(headless.spec, { clusterIP: 'None' });
   });
 
-  test('a pod loses its node, its token and the tolerations of the lab', () => {
+  test('a pod loses its nodeName, its token volume and the default tolerations', () => {
     const toleration = { key: 'node.kubernetes.io/not-ready', tolerationSeconds: 30 };
     const own = { key: 'node.kubernetes.io/not-ready', tolerationSeconds: 7 };
     const spec = {
@@ -49,14 +49,14 @@ suite('objects as manifests for another cluster', () => {
     });
   });
 
-  test('a Job gets a selector of its own where it is applied', () => {
+  test('a Job loses its generated selector', () => {
     const labels = { 'batch.kubernetes.io/controller-uid': '1', 'job-name': 'web', app: 'a' };
     const spec = { selector: { matchLabels: {} }, template: { metadata: { labels }, spec: {} } };
     const job = portable(manifest('Job', { spec }, 'batch/v1'), LAB);
     assert.deepEqual(job.spec, { template: { metadata: { labels: { app: 'a' } }, spec: {} } });
   });
 
-  test('a claim waits for a volume of the other cluster, unless its author named one', () => {
+  test('a claim loses its volumeName unless its author set it', () => {
     const spec = { volumeName: 'pvc-1', storageClassName: 'standard', accessModes: [] };
     const annotations = { 'pv.kubernetes.io/bound-by-controller': 'yes' };
     const bound = manifest('PersistentVolumeClaim', { spec, metadata: { name: 'web', annotations } });
@@ -65,13 +65,13 @@ suite('objects as manifests for another cluster', () => {
     assert.equal(named.spec?.volumeName, 'pvc-1');
   });
 
-  test('a custom resource keeps all but its status, also when a kind of Kubernetes has its name', () => {
+  test('a custom resource only loses its status, even if its kind has the name of a built-in one', () => {
     const spec = { clusterIP: 'mine', nodeName: null };
     const own = manifest('Service', { spec, status: {} }, 'example.com/v1');
     assert.deepEqual(portable(own, LAB), manifest('Service', { spec }, 'example.com/v1'));
   });
 
-  test("an Ingress loses the lab's class, and what users changed of defaults is taken", () => {
+  test("an Ingress loses the lab's class, and modified default objects are exported", () => {
     const classOf = (ingressClassName: string) =>
       portable(manifest('Ingress', { spec: { ingressClassName } }, 'networking.k8s.io/v1'), LAB).spec;
     assert.deepEqual([classOf('kubelab'), classOf('nginx')], [{}, { ingressClassName: 'nginx' }]);
@@ -96,7 +96,7 @@ suite('objects as manifests for another cluster', () => {
     assert.match(boundToLab(storageClass('fast')) ?? '', /fast uses the lab's provisioner/);
   });
 
-  test("only users' objects are taken", () => {
+  test('only objects that users created are exported', () => {
     const owned = { name: 'web', ownerReferences: [{ controller: true }] };
     assert.equal(isUsersObject(manifest('ReplicaSet', { metadata: owned }, 'apps/v1')), false);
     assert.equal(isUsersObject(manifest('ConfigMap', { metadata: { name: 'kube-root-ca.crt' } })), false);
@@ -114,8 +114,8 @@ suite('objects as manifests for another cluster', () => {
     assert.equal(isUsersObject(manifest('Pod', { metadata: member })), false);
     assert.equal(isUsersObject(manifest('Deployment', {}, 'apps/v1')), true);
     const [made, service] = [manifest('Endpoints'), manifest('Service', { spec: { selector: {} } })];
-    assert.deepEqual(withoutMadeEndpoints([made, service]), [service]);
-    assert.deepEqual(withoutMadeEndpoints([made, manifest('Service', { spec: {} })])[0], made);
+    assert.deepEqual(withoutManagedEndpoints([made, service]), [service]);
+    assert.deepEqual(withoutManagedEndpoints([made, manifest('Service', { spec: {} })])[0], made);
     const group = 'gateway.networking.k8s.io';
     const definition = manifest('CustomResourceDefinition', { spec: { group } }, 'apiextensions.k8s.io/v1');
     assert.deepEqual(withoutUnusedGateways([definition, service]), [service]);
@@ -123,7 +123,7 @@ suite('objects as manifests for another cluster', () => {
     assert.deepEqual(withoutUnusedGateways([definition, gateway]), [definition, gateway]);
   });
 
-  test('text stays text in either version of YAML', () => {
+  test('strings stay strings in YAML 1.1 and 1.2', () => {
     const data = {
       a: 'yes',
       b: '12:30',
@@ -140,7 +140,7 @@ suite('objects as manifests for another cluster', () => {
     assert.match(text, /d: "<<"\n/);
   });
 
-  test('files lie in the order in which they can be applied, and their names fit', () => {
+  test('files are sorted in the order for applying them, and long names are shortened', () => {
     const long = fileOf(manifest('ConfigMap', { metadata: { name: 'x'.repeat(253) } }), 'configmaps');
     assert.ok((long.split('/').at(-1) ?? '').length <= 255);
     assert.equal(fileOf(manifest('Pod'), 'pods'), '4-last/shop/pods/web.yaml');

@@ -26,7 +26,7 @@ export interface LabDefaults {
 }
 
 /** Annotations in which controllers keep their own state. Controllers of another cluster write their own. */
-const CONTROLLERS_NOTES = [
+const CONTROLLER_ANNOTATIONS = [
   'kubectl.kubernetes.io/last-applied-configuration',
   'deployment.kubernetes.io/revision',
   'deprecated.daemonset.template.generation',
@@ -46,7 +46,7 @@ const JOB_LABELS = [
   'batch.kubernetes.io/controller-uid',
   'batch.kubernetes.io/job-name',
 ];
-const NODE_TROUBLES = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
+const NODE_FAILURE_TAINTS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
 
 /** The object as its author wrote it, without the additions of this cluster, so that another cluster accepts it as new. Pure. */
 export function portable(object: Manifest, defaults: LabDefaults): Manifest {
@@ -59,7 +59,7 @@ export function portable(object: Manifest, defaults: LabDefaults): Manifest {
       name: metadata.name,
       namespace: metadata.namespace,
       labels: filled(omit(metadata.labels ?? {}, ['kubernetes.io/metadata.name', ...jobLabels(object)])),
-      annotations: filled(omit(metadata.annotations ?? {}, CONTROLLERS_NOTES)),
+      annotations: filled(omit(metadata.annotations ?? {}, CONTROLLER_ANNOTATIONS)),
       finalizers: filled((metadata.finalizers ?? []).filter((name) => !PROTECTIONS.includes(name))),
     },
     ...omit(rest, ['apiVersion', 'kind']),
@@ -70,10 +70,10 @@ export function portable(object: Manifest, defaults: LabDefaults): Manifest {
 /** Whether users have given the object labels or annotations. */
 export function isMarked({ metadata: { labels = {}, annotations = {} } }: Manifest): boolean {
   const keys = Object.keys({ ...labels, ...annotations });
-  return keys.some((key) => key !== 'kubernetes.io/metadata.name' && !CONTROLLERS_NOTES.includes(key));
+  return keys.some((key) => key !== 'kubernetes.io/metadata.name' && !CONTROLLER_ANNOTATIONS.includes(key));
 }
 
-/** Says what of the object only works in a lab, and has to be changed for another cluster. */
+/** A warning if the object refers to something that only exists in a lab. */
 export function boundToLab({ kind, metadata: { name }, spec, provisioner }: Manifest): string | undefined {
   if (kind === 'StorageClass' && String(provisioner).endsWith('.storage.kubelab.dev'))
     return `StorageClass ${name} uses the lab's provisioner: change it to one that the target cluster has`;
@@ -97,7 +97,7 @@ function specOf(object: Manifest & { readonly spec: Fields }, defaults: LabDefau
     case 'v1 PersistentVolume':
       return volumeSpec(spec, metadata.annotations);
     case 'networking.k8s.io/v1 Ingress':
-      // Without a class it takes the default class of the other cluster.
+      // Without a class name, the Ingress gets the default class of the target cluster.
       return spec.ingressClassName === 'kubelab' ? omit(spec, ['ingressClassName']) : spec;
     case 'batch/v1 Job':
       return spec.manualSelector === true ? spec : jobSpec(spec);
@@ -115,7 +115,7 @@ function serviceSpec(spec: Fields, managedFields: readonly unknown[] = []): Fiel
   return { ...omit(spec, [...given, ...families, 'healthCheckNodePort', 'ports']), ports: filled(ports) };
 }
 
-/** Removes the node's name and the additions of admission plugins, because admission refuses some of them in a new object. */
+/** Removes nodeName and the fields that admission plugins add, because some of them are rejected in a new pod. */
 function podSpec(spec: Fields, { tolerationSeconds }: LabDefaults): Fields {
   const isToken = ({ name }: Fields) => String(name).startsWith('kube-api-access-');
   const withoutToken = (containers: unknown) =>
@@ -127,7 +127,7 @@ function podSpec(spec: Fields, { tolerationSeconds }: LabDefaults): Fields {
     );
   const tolerations = listOf(spec.tolerations).filter(
     ({ key, tolerationSeconds: seconds }) =>
-      !(NODE_TROUBLES.includes(String(key)) && tolerationSeconds.includes(Number(seconds))),
+      !(NODE_FAILURE_TAINTS.includes(String(key)) && tolerationSeconds.includes(Number(seconds))),
   );
   return {
     ...omit(spec, ['nodeName', 'priority', 'preemptionPolicy', 'serviceAccount', 'ephemeralContainers']),

@@ -1,11 +1,11 @@
 import { type CustomResourceDefinition, isConditionTrue, qualifiedResource } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { discover, type ServedType } from '@kubelab/controller-manager/discovery';
 import { errorMessage } from '@kubelab/component-base';
+import { discover, type ServedType } from '@kubelab/controller-manager/discovery';
 import {
   isUsersObject,
   isUsersResource,
-  withoutMadeEndpoints,
+  withoutManagedEndpoints,
   withoutUnusedGateways,
 } from './cluster-objects.ts';
 import type { Manifest } from './manifest.ts';
@@ -46,7 +46,7 @@ export async function readUsersObjects(client: Reader): Promise<UsersObjects> {
   }
   const objects = all.map(({ object }) => object);
   problems.push(...unreadDefinitions(objects, new Set(versionsOf.keys())));
-  const users = new Set(withoutUnusedGateways(withoutMadeEndpoints(objects).filter(isUsersObject)));
+  const users = new Set(withoutUnusedGateways(withoutManagedEndpoints(objects).filter(isUsersObject)));
   return {
     found: all.filter(({ object }) => users.has(object)),
     skipped: all.filter(({ object }) => !users.has(object)),

@@ -14,7 +14,7 @@ const SILENCE_MS = 30_000;
 /** Clients may have seen later revisions than the snapshot contains. A jump larger than this makes them list again. */
 const REVISIONS_BEYOND = 1_000_000_000;
 
-/** Saves the store's snapshot from the first member that answers, as `etcdctl snapshot save` does. */
+/** Saves an etcd snapshot from the first member that responds, as `etcdctl snapshot save` does. */
 export async function saveSnapshot(lab: DriverLab, path: string): Promise<void> {
   const problems: string[] = [];
   using store = new StoreGateway(await gatewayAccess(lab));
@@ -41,7 +41,7 @@ async function* blobsOf(store: StoreGateway, url: string): AsyncGenerator<Buffer
   if (remaining !== '0') throw new Error('the snapshot is incomplete');
 }
 
-/** Creates the data of every member of the store from one snapshot. */
+/** Restores the data folder of every etcd member from one snapshot. */
 export async function restoreStore(
   { plan }: DriverLab,
   snapshot: string,

@@ -1,4 +1,4 @@
-/** Data that a lab's containers keep in volumes of the engine, as tar archives: only containers reach it, wherever the engine runs. */
+/** Copies data between Docker volumes and tar archives. It uses containers, because the volumes may be inside a virtual machine. */
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { run } from '@kubelab/lab/processes';
 import { pack, type Place, runAt, unpack } from '@kubelab/lab/saves';
 
-/** Within a node's volume: the data of claims that pods of this node have. */
+/** The folder in a node's Docker volume that holds its persistent volumes. */
 const CLAIMS = 'kubelet/volumes';
 
 interface ClaimData {
@@ -36,7 +36,7 @@ function claimData(plan: LabPlan): ClaimData[] {
   ];
 }
 
-/** Writes the data of all claims into this folder, one archive a volume. */
+/** Writes the data of all claims into this folder, with one archive for each Docker volume. */
 export async function saveClaims(lab: DriverLab, folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   for (const { archive, volume, part } of claimData(lab.plan)) {

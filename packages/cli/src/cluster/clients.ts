@@ -23,7 +23,7 @@ export async function apiClient(config: ClientConfig): Promise<KubeClient & Disp
   return disposable(createClient(config, { clock: realClock, random: realRandom, log: silentLogger }));
 }
 
-/** A client of the store as its administrator. */
+/** An etcd client with the administrator's credentials. */
 export function storeClient(lab: DriverLab): Promise<EtcdClient & Disposable> {
   return clientOfStore(storeAccess(lab));
 }

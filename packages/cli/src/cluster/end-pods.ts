@@ -10,8 +10,8 @@ export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
 const API_MS = 5000;
 
 /**
- * Tells the node's kubelet that the node is shutting down, so that it ends the pods in their order and then exits. `$1` is the kubeconfig
- * by which the kubelet's process is found.
+ * Signals a node shutdown to the kubelet, which then terminates its pods in order and exits. `$1` is the path of the kubelet's kubeconfig,
+ * which identifies its process.
  */
 const TELL = `
 for pid in $(ls /proc); do
@@ -26,7 +26,7 @@ for pid in $(ls /proc); do
   esac
 done`;
 
-/** Adds the taint to a node or removes it. A lab whose API does not answer can still be stopped and started. */
+/** Adds or removes the taint of a stopping node. Errors are ignored, so that a node can be stopped and started while the API is down. */
 export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {
   // For a node that joined there are no administrator's credentials on this machine.
   if (!describeLab(lab.plan).hasControlPlane) return;
@@ -39,17 +39,17 @@ export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping
     const taints = isStopping ? [...others, STOPPING] : others;
     await client.patch(Node, { name }, { spec: { taints } }, { type: 'merge' });
   } catch {
-    // The scheduler works without the taint.
+    // The taint is only an optimization.
   }
 }
 
-/** If the node does not run or does not answer, it is stopped without ending its pods first. */
+/** Terminates the node's pods gracefully. Does nothing if the node is not running. */
 export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {
   if ((await lab.driver.status(lab)).get(node.name)?.state !== 'running') return;
   const { config } = lab.driver.pathsOf(lab, node);
   const words = ['sh', '-c', TELL, 'sh', `${config}/kubelet.conf`];
   await setStopping(lab, node, true);
-  // A signal to a shared process would concern all its nodes.
+  // A signal to a shared process would affect all of its nodes.
   if (node.process !== undefined)
     await askSupervisor(lab.folder.socket, { op: 'power-off', member: node.name });
   else await tryRun(await lab.driver.shellCommand(lab, node, words));

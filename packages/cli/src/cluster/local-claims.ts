@@ -12,7 +12,7 @@ import type { DriverLab } from '@kubelab/lab';
 import { adminClient } from './clients.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
-/** What the names of the lab's own provisioners end with. */
+/** The suffix of the lab's own provisioners. */
 const LAB_PROVISIONERS = '.storage.kubelab.dev';
 
 /** The volumes whose data is on this node and nowhere else, whether or not they still have a claim. */
@@ -24,11 +24,11 @@ export async function volumesOnlyOn(client: KubeClient, name: string): Promise<P
   ]);
   return volumes.filter((volume) => {
     const places = placesOf(volume, nodes, pods);
-    return !isGivenUp(volume) && places.length > 0 && places.every((place) => place === name);
+    return !isBeingReclaimed(volume) && places.length > 0 && places.every((place) => place === name);
   });
 }
 
-/** The nodes that have a volume's data. Without an affinity a `hostPath` has it wherever its pods run. */
+/** The nodes that hold a volume's data. For a `hostPath` volume without node affinity, these are the nodes where its pods run. */
 function placesOf(volume: PersistentVolume, nodes: readonly Node[], pods: readonly Pod[]): string[] {
   const { nodeAffinity, hostPath, claimRef } = volume.spec ?? {};
   const terms = nodeAffinity?.required?.nodeSelectorTerms;
@@ -56,14 +56,14 @@ function isNamedBy(
 }
 
 /** Whether the volume's claim is gone and its data is about to be deleted anyway. */
-function isGivenUp({ spec, status }: PersistentVolume): boolean {
+function isBeingReclaimed({ spec, status }: PersistentVolume): boolean {
   return status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy !== 'Retain';
 }
 
-/** Enough for an answer. A lab that does not run has none, and is removed all the same. */
+/** A short timeout, because a stopped lab never responds and still has to be removed. */
 const ANSWER_MS = 1500;
 
-/** The claims whose data goes with the lab, as `namespace/name`: those with a volume that the lab made itself. */
+/** The claims whose data is deleted with the lab, as `namespace/name`. These are the ones with a volume that the lab provisioned. */
 export async function claimsWithData(lab: DriverLab): Promise<string[]> {
   try {
     using client = await adminClient(lab);
@@ -80,22 +80,22 @@ export function isOfLab({ metadata }: PersistentVolume): boolean {
   return provisioner.endsWith(LAB_PROVISIONERS);
 }
 
-/** Names a volume by its claim, or by itself when it has none any more. */
+/** The name of the volume's claim, or of the volume itself if it is not bound. */
 export function claimNameOf({ metadata, spec, status }: PersistentVolume): string {
   if (status?.phase !== 'Bound') return `volume ${metadata.name}`;
   return `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`;
 }
 
-/** They stay until no pod uses them any more. A StatefulSet then makes new ones. */
+/** Deletes the volumes' claims. They stay in Terminating while a pod uses them, and a StatefulSet then recreates them. */
 export async function deleteClaims(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
-  // The name that a released volume remembers may be that of another claim by now.
+  // The claimRef of a released volume may by now match a different claim.
   for (const { spec } of volumes.filter(({ status }) => status?.phase === 'Bound')) {
     const { namespace, name = '' } = spec?.claimRef ?? {};
     await client.delete(PersistentVolumeClaim, { namespace, name }).catch(ignoring('NotFound'));
   }
 }
 
-/** For a node that is gone, which can no longer remove their folders. */
+/** Deletes the volumes of a removed node, whose provisioner can no longer do so. */
 export async function deleteVolumes(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
   for (const { metadata } of volumes)
     await client.delete(PersistentVolume, { name: metadata.name }).catch(ignoring('NotFound'));

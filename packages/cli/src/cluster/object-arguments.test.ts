@@ -65,7 +65,7 @@ test('a kind is found by each of its names, in any version of its group', async 
     );
 });
 
-test("the user's context gives the namespace only if it points to the lab", async (t) => {
+test("the namespace of the user's context is only used if that context points to the lab", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-context-'));
   t.after(() => rm(folder, { recursive: true }));
   const config = async (file: string, server: string, namespace: string) => {

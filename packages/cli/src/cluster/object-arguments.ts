@@ -76,7 +76,7 @@ export async function findSubject(
   throw new UnknownKindError(lines.filter(Boolean).join('\n'));
 }
 
-/** Gets paths of the API, with undefined for what is not there. */
+/** Reads API paths, and returns undefined for objects that do not exist. */
 export function readerOf(client: KubeClient): Read {
   return <T>(path: string) => client.raw<T>('get', path).catch(ignoring('NotFound', 'Expired', 'Gone'));
 }

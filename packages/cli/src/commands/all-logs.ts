@@ -28,8 +28,8 @@ export interface RemovedLog {
   readonly path: string;
 }
 
-/** The interval at which new pods are looked for while logs are followed. */
-const LOOK_MS = 2000;
+/** How often to check for new pods while following logs. */
+const POLL_MS = 2000;
 
 /** Prints the logs of all matching pods in order of time, including pods that are already removed. */
 export async function printAllLogs(lab: OpenLab, options: AllLogsOptions): Promise<void> {
@@ -43,7 +43,7 @@ export async function printAllLogs(lab: OpenLab, options: AllLogsOptions): Promi
     ]),
     ...(await removedLogs(lab, client, options)),
   ];
-  // When logs are followed, later lines are printed by the part that follows them.
+  // With --follow, lines after the start time are printed by `followAll`.
   const isOver = (line: LogLine) => options.follow && !isBefore(line, { time: startedAt, text: '' });
   for await (const line of mergeByTime(past)) if (!isOver(line)) print(line);
   if (options.follow) await followAll(lab, client, options, startedAt);
@@ -62,7 +62,7 @@ interface Run {
 /** Containers that have started at least once. */
 async function runsOf(client: KubeClient, { selector, namespace }: AllLogsOptions): Promise<Run[]> {
   const { items } = await client.list(Pod, { labelSelector: selector, namespace });
-  // The logs of members are read by themselves.
+  // Pods that represent members are skipped, because "kubelab logs MEMBER" shows their logs.
   const placed = items.filter((pod) => pod.spec.nodeName !== undefined && !isMemberPod(pod));
   return placed.flatMap(({ metadata, status = {} }) =>
     [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
@@ -100,7 +100,7 @@ async function* linesOf(lab: OpenLab, run: Run, query: Record<string, string>): 
   }
 }
 
-/** Logs that nodes have kept of removed pods and of earlier runs. */
+/** The logs that nodes retain from deleted pods and from earlier container runs. */
 async function removedLogs(
   lab: OpenLab,
   client: KubeClient,
@@ -151,11 +151,11 @@ async function followAll(
   };
   for (;;) {
     for (const run of await runsOf(client, options).catch(() => [])) {
-      // A run may have ended between two looks.
+      // A container may have started and exited between two polls.
       if (run.previousId !== undefined) start(run, run.previousId, { previous: 'true' });
       start(run, run.id, { follow: 'true' });
     }
-    await delay(LOOK_MS);
+    await delay(POLL_MS);
   }
 }
 
@@ -165,7 +165,7 @@ interface FollowOptions {
   readonly isThere: () => Promise<boolean>;
 }
 
-/** Prints a run's lines until its end. When the connection breaks, it goes on behind the last line. */
+/** Prints a run's lines until it exits. If the connection breaks, it resumes after the last line. */
 async function followRun(
   lab: OpenLab,
   run: Run,
@@ -183,8 +183,8 @@ async function followRun(
       }
       return;
     } catch {
-      await delay(LOOK_MS);
-      // While the API does not answer nobody knows, so it is tried again.
+      await delay(POLL_MS);
+      // While the API is unavailable, assume that the container still exists and retry.
       if (query['previous'] !== undefined || !(await isThere().catch(() => true))) return;
     }
   }

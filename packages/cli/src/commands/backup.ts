@@ -55,7 +55,7 @@ export const backup = defineCommand({
   },
 });
 
-/** A backup only needs the store, so it is made also while the API is down. */
+/** A backup only needs etcd, so this must not fail or hang while the API is down. */
 async function leftOut(lab: OpenLab): Promise<string[]> {
   using client = await adminClient(lab);
   const unknown = [

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/component-base';
 import { FILES, labs, type Suggestions } from '../completion/suggestions.ts';
 
-/** A command of the command line for people. */
+/** A subcommand of `kubelab`. */
 export interface Command {
   /** The exit code. */
   run(argv: readonly string[]): Promise<number>;
@@ -35,9 +35,9 @@ export interface CommandSpec<S extends CommandFlags> {
   readonly usage: string;
   readonly summary: string;
   readonly flags: S;
-  /** The least and the greatest number of words beside the flags. */
+  /** The minimum and maximum number of positional arguments. */
   readonly words?: readonly [number, number];
-  /** What the shell offers for those words. The default is file names. */
+  /** Shell completions for the positional arguments. The default is file names. */
   readonly suggest?: Suggestions;
   /** May return an exit code. The default is 0. */
   run(input: CommandInput<S>): Promise<number | void>;
@@ -59,7 +59,7 @@ export const COMMON = {
   name: { type: 'string', default: 'lab', description: 'the name of the lab', suggest: [labs] },
 } as const satisfies CommandFlags;
 
-/** One-letter forms of flags that people expect. */
+/** The short forms of common flags. */
 export const SHORT: Readonly<Record<string, string>> = {
   '-f': '--follow',
   '-w': '--watch',
@@ -81,7 +81,7 @@ export function defineCommand<const S extends CommandFlags>(spec: CommandSpec<S>
         process.stdout.write(helpText(`kubelab ${spec.usage}`, spec.summary, specs));
         return 0;
       }
-      // Flags are parsed first, because a misspelt flag explains a surplus word better than the number of words does.
+      // Flags are parsed first, because "unknown flag" is a more useful error than "unexpected argument".
       const { flags, words } = parseCommandLine(specs, own, { shortFlags });
       if (words.includes('-')) throw new UsageError('unexpected argument "-"');
       if (words.length < least || words.length > most)

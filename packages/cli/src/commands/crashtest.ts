@@ -83,7 +83,7 @@ export const crashtest = defineCommand({
     const interrupt = new AbortController();
     for (const name of SIGNALS) process.on(name, () => interrupt.abort(name));
     const { upstream, 'upstream-dir': folder, report: reportFolder } = flags;
-    // Containers and network namespaces are named after their lab, whichever home it is in.
+    // Containers and network namespaces are named after their lab, so the name must be unique across all homes.
     const needsOwnName =
       flags.name === COMMON.name.default && (subject.options.driver ?? 'hollow') !== 'hollow';
     try {
@@ -112,7 +112,7 @@ export const crashtest = defineCommand({
         reportFolder === undefined
           ? 'Add --report DIR to get diffs, logs, recordings and replay files.'
           : `To run a finding again: "kubelab crashtest --replay ${reportFolder}/finding-1/replay.json"`;
-      if (fault === undefined) warn(`${next}`);
+      if (fault === undefined) warn(next);
       return 1;
     } catch (error) {
       const signal = SIGNALS.find((name) => name === interrupt.signal.reason);

@@ -15,7 +15,7 @@ import { tell } from '../terminal.ts';
 import { defineCommand, toggle } from './command.ts';
 
 const POLL_MS = 500;
-/** What the command waits for is printed at most this often, so that a quick start prints nothing of it. */
+/** The minimum time between progress messages, so that a quick start prints none. */
 const TELL_MS = 5000;
 const WAIT_MS = 300_000;
 
@@ -46,7 +46,7 @@ export const demo = defineCommand({
 });
 
 async function start(client: KubeClient, plan: LabPlan, waitMs: number): Promise<void> {
-  if ((await demoState(client)) === 'leaving')
+  if ((await demoState(client)) === 'terminating')
     await until('the previous demo is still being deleted', waitMs, () => removeDemo(client));
   tell(`Starting the demo in the namespace ${DEMO_NAMESPACE}.`);
   await applyDemo(client);
@@ -65,7 +65,7 @@ async function remove(client: KubeClient, waitMs: number): Promise<void> {
   tell('The demo and its data were deleted.');
 }
 
-/** A stopped lab is refused at once. One that Compose has only just started gets time for its API. */
+/** Fails immediately if the lab is stopped. Otherwise waits for the API, which Compose may have only just started. */
 async function awaitApi(client: KubeClient, lab: OpenLab, waitMs: number): Promise<void> {
   const states = await lab.driver.status(lab);
   for (const kind of ['lb', 'apiserver'] as const) {

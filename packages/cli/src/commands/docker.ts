@@ -24,10 +24,10 @@ export const docker = defineCommand({
   },
 });
 
-/** containerd has no API for Docker's client, so one is served on the node while the client runs. */
+/** containerd does not serve the Docker API, so a translating server runs on the node for as long as the client does. */
 async function runOnContainerd(lab: OpenLab, node: MemberPlan, args: readonly string[]): Promise<number> {
   const [command = '', ...words] = await lab.driver.kubelabOnNode(lab, node, ['docker-api']);
-  // In a session of its own, because Ctrl-C is for the client, which may still need it.
+  // The server is detached so that Ctrl+C only reaches the client, which may still need the server to clean up.
   const server = spawn(command, words, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
   const ignore = () => undefined;
   process.on('SIGINT', ignore);

@@ -38,7 +38,9 @@ export const envtest = defineCommand({
   },
 });
 
-/** The script becomes the member, so envtest's signals reach it. It names Node by its path, because a test's PATH may have any or none. */
+/**
+ * The script uses `exec`, so that envtest's signals reach the component. It has the full path of Node, which may not be on the test's PATH.
+ */
 function memberScript(words: readonly string[]): string {
   const { command, args } = kubelabCommand(words);
   const help = `This program is part of kubelab. Run "kubelab ${words[0]} --help" to list its flags.`;

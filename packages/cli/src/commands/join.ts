@@ -92,7 +92,8 @@ export const join = defineCommand({
     const folderName = flags.name === COMMON.name.default ? name : flags.name;
     const folder = new LabFolder(folderName);
     await using _lock = await takeCreationLock(folder, tell);
-    if (existsSync(folder.path)) throw new UsageError(`${folder.path} already exists`, 'another --name');
+    if (existsSync(folder.path))
+      throw new UsageError(`${folder.path} already exists`, 'choose another --name');
     const addresses = nodes.flatMap(({ status }) => (status?.addresses ?? []).map((each) => each.address));
     const { memberCidr } = info;
     const link =
@@ -104,7 +105,7 @@ export const join = defineCommand({
       : { address: ownAddress, index: 1, kubeletPort: await freePort() };
     const joined: JoinedLab = {
       ...info,
-      // A node in namespaces has a loopback interface of its own, so it needs the internal address.
+      // A netns node has its own loopback interface, so it needs the internal address.
       server: hasMemberNetwork ? info.internalServer : url,
       ...(link === undefined ? {} : { link: { vni: link.vni, remote: labAddress } }),
     };
@@ -165,7 +166,7 @@ async function requireNamespaces(): Promise<void> {
     );
 }
 
-/** Whether this is the lab's own machine. */
+/** Whether the lab's network is on this machine. */
 async function hasNetworkOf(joined: JoinInfo): Promise<boolean> {
   const { switch: bridge, uplink } = networkNames({ ...joined, name: joined.lab });
   const namespaces = (await tryRun(['ip', 'netns', 'list'])) ?? '';

@@ -5,10 +5,10 @@ import { openLab } from '@kubelab/lab';
 import { findProgram } from '@kubelab/lab/processes';
 import { adminKubeconfig } from '../cluster/clients.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
-import { divideWords } from '../kubectl/words.ts';
+import { splitArguments } from '../kubectl/words.ts';
 import { type Command, defineCommand, toggle } from './command.ts';
 
-/** Names the machine's kubectl while it runs. That may be a script which calls this command, and must not be called by it again. */
+/** Holds the path of the installed kubectl while it runs. That may be a wrapper around this command, which must not call it again. */
 const CALLED = 'KUBELAB_KUBECTL_CALLED';
 
 const command = defineCommand({
@@ -18,7 +18,7 @@ const command = defineCommand({
   flags: {
     yes: toggle('download the matching kubectl without asking if none is installed'),
   },
-  // `divideWords` passes them all on to kubectl.
+  // `splitArguments` passes them all on to kubectl.
   words: [0, Infinity],
   async run({ flags, rest }) {
     const lab = await openLab(flags.name);
@@ -33,15 +33,15 @@ const command = defineCommand({
 export const kubectl: Command = {
   ...command,
   run(argv) {
-    const { own, theirs } = divideWords(argv);
+    const { own, theirs } = splitArguments(argv);
     return command.run([...own, '--', ...theirs]);
   },
 };
 
-/** Runs a program as if it were this process: it has the terminal, gets the signals, and decides the exit code. */
+/** Runs a program in place of this process: it inherits the terminal, receives the signals, and sets the exit code. */
 function runInstead(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   return new Promise((resolve, reject) => {
-    // The handlers come first, because a signal between the program's start and them would end only this process.
+    // The handlers are installed first. Otherwise a signal just after the spawn would kill this process and orphan the child.
     for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal));
     // A terminal sends these to the program itself.
     for (const signal of ['SIGINT', 'SIGQUIT'] as const)

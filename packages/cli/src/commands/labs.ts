@@ -20,7 +20,7 @@ export const labs = defineCommand({
   },
   async run({ flags }) {
     const names = await labNames();
-    // Commands reach the Compose lab only while the home has none of its name. An engine that does not answer has none to show.
+    // A lab of the same name in the home hides the Compose lab. So does a container engine that is not responding.
     if (!names.includes(COMPOSE_LAB) && (await openCompose(COMPOSE_LAB).catch(() => undefined)))
       names.unshift(COMPOSE_LAB);
     const rows = await Promise.all(names.map(describe));

@@ -29,12 +29,12 @@ import {
   verifyLesson,
   writePlace,
 } from '@kubelab/learn';
-import { pageAddress } from '../cluster/page-address.ts';
+import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { FILES, labs, TIMINGS } from '../completion/suggestions.ts';
 import { invalidValue } from '../core/flag-values.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { hasTerminal } from '../learn/consent.ts';
-import { findLessonLab, hostOf, type LabWish, runningLab } from '../learn/lesson-lab.ts';
+import { findLessonLab, hostOf, type LessonLabOptions, runningLab } from '../learn/lesson-lab.ts';
 import {
   DEFAULT_LAB,
   forTerminal,
@@ -104,7 +104,7 @@ export const learn = defineCommand({
     if (flags.report && flags.verify) throw new UsageError('--report and --verify cannot be used together');
     if (flags.report) return report(words, flags.format);
     if (flags.verify) return verify(words, flags, flags.wait);
-    if (flags.tutor) return beTutor(flags);
+    if (flags.tutor) return runTutor(flags);
     const [word, surplus] = words;
     if (surplus !== undefined) throw new UsageError(`unexpected argument "${surplus}"`);
     if (word === undefined) return list(lessonFolders(), flags);
@@ -124,39 +124,42 @@ const VERBS = new Map<string, (turn: Turn) => Promise<number> | number>([
   ['check', askCheck],
   ['hint', ({ lab }) => showHelp(lab, 'hint')],
   ['solution', ({ lab }) => showHelp(lab, 'solution')],
-  ['next', goOn],
-  ['again', ({ lab, host }) => play(lab, readLesson(readPlace(lab.folder)?.folder ?? ''), host)],
+  ['next', nextPage],
+  ['again', ({ lab, host }) => startLesson(lab, readLesson(readPlace(lab.folder)?.folder ?? ''), host)],
   ['shell', openShell],
 ]);
 
-async function list(folders: readonly string[], wish: LabWish): Promise<number> {
-  const lab = await findLessonLab(wish);
+async function list(folders: readonly string[], options: LessonLabOptions): Promise<number> {
+  const lab = await findLessonLab(options);
   const place = lab && readPlace(lab.folder);
   const rows = courseRows(folders);
   const index = folders.indexOf(place?.folder ?? '');
   const isOver = place?.pageIndex === (rows[index]?.stepCount ?? 0) + 1;
-  showCourse(rows, wish.name, isOver ? undefined : rows[index]?.name);
+  showCourse(rows, options.name, isOver ? undefined : rows[index]?.name);
   return 0;
 }
 
-async function resume(wish: LabWish, lessons?: readonly Lesson[]): Promise<Pick<Turn, 'lab' | 'host'>> {
-  const lab = await runningLab(wish, lessons);
-  const host = hostOf(lab, wish);
+async function resume(
+  options: LessonLabOptions,
+  lessons?: readonly Lesson[],
+): Promise<Pick<Turn, 'lab' | 'host'>> {
+  const lab = await runningLab(options, lessons);
+  const host = hostOf(lab, options);
   host.startTutor();
   return { lab, host };
 }
 
-/** Naming the lesson that is under way shows its page again, and loses no work. */
-async function open(folders: readonly string[], wish: LabWish): Promise<number> {
-  if (folders.length > 1) return list(folders, wish);
+/** Starts a lesson. If it is already in progress, this shows its current page and keeps the learner's work. */
+async function open(folders: readonly string[], options: LessonLabOptions): Promise<number> {
+  if (folders.length > 1) return list(folders, options);
   const lesson = readLesson(folders[0] ?? '');
-  const { lab, host } = await resume(wish, [lesson]);
+  const { lab, host } = await resume(options, [lesson]);
   const current = readPlace(lab.folder)?.folder === lesson.folder ? currentOf(lab) : undefined;
-  if (current?.state !== 'ready' || current.page.kind === 'finish') return play(lab, lesson, host);
+  if (current?.state !== 'ready' || current.page.kind === 'finish') return startLesson(lab, lesson, host);
   return showCurrent(lab, true);
 }
 
-async function play(lab: OpenLab, lesson: Lesson, host: Host): Promise<number> {
+async function startLesson(lab: OpenLab, lesson: Lesson, host: Host): Promise<number> {
   await host.approve(lesson);
   host.tell(`Preparing "${lesson.title}" …\n`);
   await begin(lab, lesson, host);
@@ -175,7 +178,8 @@ async function showCurrent(lab: OpenLab, saysWhere: boolean): Promise<number> {
     : ([learnCommand(name, 'shell'), 'opens a terminal in the lab'] as const);
   const isShown = saysWhere && !isWithinLesson();
   showPage(view, name, isShown ? [terminal] : []);
-  if (isShown) print(`\nOpen the lesson and the live cluster in the dashboard:\n  ${await pageAddress(lab)}`);
+  if (isShown)
+    print(`\nOpen the lesson and the live cluster in the dashboard:\n  ${await dashboardUrl(lab)}`);
   return 0;
 }
 
@@ -197,7 +201,7 @@ function showHelp(lab: OpenLab, kind: 'hint' | 'solution'): number {
   return 0;
 }
 
-async function goOn({ lab, host, skips }: Turn): Promise<number> {
+async function nextPage({ lab, host, skips }: Turn): Promise<number> {
   const obstacle = await next(lab, host, { skips });
   if (obstacle === undefined) return showCurrent(lab, false);
   if (obstacle === 'end')
@@ -226,17 +230,17 @@ function report(words: readonly string[], format: string): number {
   return 0;
 }
 
-async function verify(words: readonly string[], wish: LabWish, waitMs: number): Promise<number> {
+async function verify(words: readonly string[], options: LessonLabOptions, waitMs: number): Promise<number> {
   if (words.length === 0) throw new UsageError('an argument is missing', 'kubelab learn --verify <folder>');
   const folders = words.flatMap(foldersNamed);
-  // A mistake in a single lesson is told before a lab is started for it.
+  // Report an error in a single lesson before starting a lab for it.
   if (folders.length === 1) readLesson(folders[0] ?? '');
-  const lab = await runningLab(wish, folders.flatMap(ifValid));
+  const lab = await runningLab(options, folders.flatMap(ifValid));
   if (!describeLab(lab.plan).hasContainers)
     throw new Error("the nodes of this lab are hollow, and a lesson's scripts never run on your machine");
   requireIdle(lab);
   writePlace(lab.folder, undefined);
-  const host = { ...hostOf(lab, wish), tell: (text: string) => void process.stdout.write(text) };
+  const host = { ...hostOf(lab, options), tell: (text: string) => void process.stdout.write(text) };
   const failed: string[] = [];
   for (const folder of folders) if (!(await verifyOne(lab, folder, host, waitMs))) failed.push(folder);
   const failures = failed.map((folder) => `\n  FAILED ${oneLine(folder)}`).join('');
@@ -244,7 +248,7 @@ async function verify(words: readonly string[], wish: LabWish, waitMs: number): 
   return failed.length === 0 ? 0 : 1;
 }
 
-/** An invalid lesson runs nothing, and fails when its turn comes. */
+/** An invalid lesson needs no consent, because it fails before anything runs. */
 function ifValid(folder: string): Lesson[] {
   return attempt(() => [readLesson(folder)]) ?? [];
 }
@@ -270,8 +274,8 @@ async function verifyOne(lab: OpenLab, folder: string, host: Host, waitMs: numbe
   }
 }
 
-async function beTutor(wish: LabWish): Promise<number> {
-  const lab = await findLessonLab(wish);
+async function runTutor(options: LessonLabOptions): Promise<number> {
+  const lab = await findLessonLab(options);
   if (lab !== undefined) await (await import('@kubelab/learn/tutor')).serveLab(lab, THIS_COMMAND);
   return 0;
 }

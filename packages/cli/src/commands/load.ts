@@ -20,7 +20,7 @@ export const load = defineCommand({
     const lab = await openLab(flags.name);
     if (flags.as !== undefined && words.length > 1)
       throw new UsageError('--as can name only one image', 'load the archives one by one');
-    // The words that kind has before them.
+    // Accept kind's syntax too: "load docker-image …" and "load image-archive …".
     const isKinds = words.length > 1 && /^(docker-image|image-archive)$/.test(words[0] ?? '');
     for (const word of isKinds ? words.slice(1) : words) {
       const source = existsSync(word) ? { file: word } : { image: word };

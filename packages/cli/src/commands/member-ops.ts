@@ -35,7 +35,7 @@ function memberCommand(verb: Operation, summary: string, done: string): Command 
     flags: {},
     words: [1, Infinity],
     suggest: [memberNames],
-    run: ({ flags, words }) => carryOut(flags.name, words, verb, done),
+    run: ({ flags, words }) => operateAndPrint(flags.name, words, verb, done),
   });
 }
 
@@ -50,7 +50,7 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
     words: [1, Infinity],
     suggest: [memberNames],
     async run({ flags, words }) {
-      if (!flags.watch) return carryOut(flags.name, words, verb, done);
+      if (!flags.watch) return operateAndPrint(flags.name, words, verb, done);
       const lab = await openLab(flags.name);
       const [member, ...others] = requireMembers(lab.plan, words);
       if (member === undefined || others.length > 0)
@@ -64,7 +64,7 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
   });
 }
 
-async function carryOut(
+async function operateAndPrint(
   name: string,
   words: readonly string[],
   verb: Operation,

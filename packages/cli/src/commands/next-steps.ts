@@ -1,7 +1,7 @@
 /** What `up`, `start` and `restore` print once the lab is ready. */
 import { describeLab, type LabPlan, listNames, membersOf } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
-import { pageAddress } from '../cluster/page-address.ts';
+import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { commandLines, counted, nameFlag } from '../core/text.ts';
 import type { StartedLab } from '../operations/start.ts';
@@ -13,7 +13,7 @@ export async function printStarted(started: StartedLab): Promise<void> {
   const { hasControlPlane, cluster } = describeLab(plan);
   if (!hasControlPlane)
     return tell(`${plan.members.map(({ name }) => name).join(', ')} of lab "${cluster}" started`);
-  process.stdout.write(nextSteps(started, await pageAddress(started.lab)));
+  process.stdout.write(nextSteps(started, await dashboardUrl(started.lab)));
   process.stdout.write(asCalled(await hollowNotice(plan)));
 }
 
@@ -55,7 +55,7 @@ function nextSteps(
   ].join('\n');
 }
 
-/** How a user's own images get into the lab, and how what they serve is reached. */
+/** How to load your own images and reach the applications that they run. */
 function ownApplicationRows(plan: LabPlan): [string, string][] {
   if (!describeLab(plan).hasContainers) return [];
   const registry = membersOf(plan, 'images')[0]?.published.registry;
@@ -70,7 +70,7 @@ function ownApplicationRows(plan: LabPlan): [string, string][] {
   return rows;
 }
 
-/** What to do after `up` while nodes have no plugin. */
+/** Instructions for installing a CNI plugin. */
 function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
   return [
     `No CNI plugin is installed on ${listNames(waiting)}. Until one is, nodes are NotReady and pods stay Pending.`,

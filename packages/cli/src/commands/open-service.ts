@@ -14,23 +14,23 @@ import type { DriverLab } from '@kubelab/lab';
 import { describeLab, membersOf } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { openForward, type PodPort } from '../cluster/forward.ts';
-import { addressOf, type Way, waysTo } from '../core/service-access.ts';
+import { addressesOf, addressOf, type ServiceAddress } from '../core/service-access.ts';
 
 export interface ServiceRequest {
   /** The Service as typed: `svc/web`, `service/web:http` or `shop/web`. */
   readonly word: string;
   readonly namespace: string;
-  /** Whether to forward a port even if there are other ways. */
+  /** Whether to forward a port even if the Service is directly reachable. */
   readonly forward: boolean;
   readonly localPort: number;
   /** Called with the first address that a browser can open. */
   onAddress(url: string): void;
 }
 
-/** Longer than any connection within one machine takes. */
+/** The timeout for a test connection, which never leaves this machine. */
 const TRY_MS = 1000;
 
-/** Prints how this machine reaches a Service, best way first. If there is no way, it forwards a port and stays until it is interrupted. */
+/** Prints the addresses of a Service, best first. If none is reachable, it forwards a port until it is interrupted. */
 export async function openService(lab: DriverLab, request: ServiceRequest): Promise<number> {
   const wanted = parseService(request.word, request.namespace);
   using client = await adminClient(lab);
@@ -47,7 +47,7 @@ export async function openService(lab: DriverLab, request: ServiceRequest): Prom
       published?.web === undefined || published.webTls === undefined
         ? undefined
         : { plain: published.web, tls: published.webTls };
-    const ways = await reachableOf(waysTo(service, port, { ingresses, nodes, webPorts }));
+    const ways = await reachableOf(addressesOf(service, port, { ingresses, nodes, webPorts }));
     const width = Math.max(...ways.map(({ address }) => address.length));
     for (const { address, by } of ways) process.stdout.write(`${address.padEnd(width)}  ${by}\n`);
     const url = ways.find(({ address }) => address.startsWith('http'))?.address;
@@ -145,14 +145,14 @@ async function chooseEndpoint(
 }
 
 /** The addresses that accept a connection. For example, this machine has no route to the addresses of Docker Desktop's containers. */
-async function reachableOf(ways: readonly Way[]): Promise<Way[]> {
+async function reachableOf(ways: readonly ServiceAddress[]): Promise<ServiceAddress[]> {
   const answers = await Promise.all(ways.map(accepts));
   return ways.filter((_, i) => answers[i]);
 }
 
-function accepts({ host, port, protocol }: Way): Promise<boolean> {
+function accepts({ host, port, protocol }: ServiceAddress): Promise<boolean> {
   return new Promise((resolve) => {
-    // There is no way to see whether a process listens for datagrams.
+    // UDP ports cannot be probed.
     if (protocol !== 'TCP') return resolve(true);
     const socket = connect({ host, port, timeout: TRY_MS });
     const end = (answer: boolean) => {

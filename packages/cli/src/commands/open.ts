@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { openLab } from '@kubelab/lab';
-import { pageAddress } from '../cluster/page-address.ts';
+import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { defineCommand, toggle } from './command.ts';
 import { openService } from './open-service.ts';
 
@@ -34,7 +34,7 @@ export const open = defineCommand({
         },
       });
     }
-    const url = await pageAddress(lab);
+    const url = await dashboardUrl(lab);
     if (url === undefined) {
       throw new Error(
         `lab "${flags.name}" was created without a dashboard: run "kubelab up --name ${flags.name}" to add it`,
@@ -51,7 +51,7 @@ export const open = defineCommand({
   },
 });
 
-/** Opens the browser with the system's own command. Without a desktop nothing happens. */
+/** Opens the URL in the default browser. Does nothing without a graphical session. */
 function openBrowser(url: string): void {
   const hasDesktop =
     process.platform !== 'linux' ||

@@ -27,7 +27,7 @@ async function cluster(phase: string, spec: object, hasPod = false): Promise<Fak
     { type: 'merge', subresource: 'status' },
   );
   const volumes = [{ name: 'd', persistentVolumeClaim: { claimName: CLAIM.name } }];
-  // The finalizer holds the drain up.
+  // The finalizer blocks the drain.
   const metadata = { ...CLAIM, finalizers: ['example.com/hold'] };
   if (hasPod) await client.create(Pod, { metadata, spec: { nodeName: 'node-2', containers: [], volumes } });
   return client;
@@ -35,8 +35,8 @@ async function cluster(phase: string, spec: object, hasPod = false): Promise<Fak
 
 const claimCount = async (client: FakeKubeClient) => (await client.list(PersistentVolumeClaim)).items.length;
 
-suite('the data of a node that is removed', () => {
-  test('is a reason to refuse, also without a claim, and however the volume names its node', async () => {
+suite('removing a node with local volumes', () => {
+  test('is rejected even if a volume has no claim, however the volume selects its node', async () => {
     const retained = { ...ON_NODE, persistentVolumeReclaimPolicy: 'Retain' };
     for (const [client, name] of [
       [await cluster('Released', retained), 'volume pv'],
@@ -49,20 +49,20 @@ suite('the data of a node that is removed', () => {
       });
   });
 
-  test('is none when other nodes have it too, or when it was given up', async () => {
+  test('is allowed if other nodes have the data too, or the volume is already being deleted', async () => {
     const deleted = { ...ON_NODE, persistentVolumeReclaimPolicy: 'Delete' };
     for (const client of [await cluster('Bound', on('zone', 'a')), await cluster('Released', deleted)])
       assert.deepEqual(await vacate(client, 'node-2', KEEP), []);
   });
 
-  test('goes with its claim only after the drain has succeeded', async () => {
+  test('deletes claims only after the drain has succeeded', async () => {
     const [held, free] = [await cluster('Bound', ON_NODE, true), await cluster('Bound', ON_NODE)];
     await assert.rejects(vacate(held, 'node-2', DELETE), /still on node-2.*no claim was deleted/);
     await vacate(free, 'node-2', DELETE);
     assert.deepEqual([await claimCount(held), await claimCount(free)], [1, 0]);
   });
 
-  test('does not take a new claim along that has the name of its old one', async () => {
+  test("does not delete a new claim that has the name of a volume's old claim", async () => {
     const client = await cluster('Released', { ...ON_NODE, persistentVolumeReclaimPolicy: 'Retain' });
     assert.equal((await vacate(client, 'node-2', DELETE)).length, 1);
     assert.equal(await claimCount(client), 1);

@@ -77,8 +77,8 @@ interface RemoveFlags {
 }
 
 /**
- * Moves the node's pods away and deletes the claims whose data is only there, if that was asked for. Returns their volumes. Nothing is
- * deleted unless the drain has succeeded.
+ * Drains the node and, with --delete-data, deletes the claims whose data is only there. Returns their volumes. Nothing is deleted unless
+ * the drain succeeds.
  */
 export async function vacate(
   client: KubeClient,
@@ -96,7 +96,7 @@ export async function vacate(
   return volumes;
 }
 
-/** Takes out a node that joined from another folder or machine. Returns false if the cluster has no such node. */
+/** Removes a node that joined from another folder or machine. Returns false if the cluster has no such node. */
 async function removeJoined(lab: OpenLab, name: string, flags: RemoveFlags): Promise<boolean> {
   using client = await adminClient(lab);
   const nodes = (await client.list(Node)).items;
@@ -130,7 +130,7 @@ async function drain(client: KubeClient, node: string, timeoutMs: number): Promi
       const ref = { name: metadata.name, namespace: metadata.namespace ?? '' };
       await client
         .createSubresource(Pod, ref, 'eviction', { apiVersion: 'policy/v1', kind: 'Eviction', metadata: ref })
-        // A disruption budget refuses the eviction for now.
+        // TooManyRequests means that a PodDisruptionBudget blocks the eviction for now.
         .catch(ignoring('NotFound', 'TooManyRequests'));
     }
     await delay(DRAIN_POLL_MS);

@@ -42,7 +42,7 @@ export const restore = defineCommand({
     await requireProxyMode(header.plan, { mayInstall: false, report });
     const home = dirname(folder.path);
     await mkdir(home, { recursive: true });
-    // The folder is in the same file system so that folders can be moved. No lab's name starts with a dot.
+    // Unpack on the same file system, so that folders can be renamed into place. The leading dot avoids a clash with a lab's name.
     await using scratch = await mkdtempDisposable(join(home, '.restore-'));
     await unpackBackup(file, scratch.path);
     const lab = await makeLab(folder, header, scratch.path);
@@ -67,7 +67,7 @@ async function hintForSave(labName: string, name: string): Promise<string | unde
 const nameTaken = ({ path }: LabFolder) =>
   new UsageError(`${path} already exists`, 'use --name to restore under another name');
 
-/** Creates the lab's folder as it was, or removes it again if that fails. */
+/** Recreates the lab's folder from the backup, and removes it again on failure. */
 async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratch: string): Promise<OpenLab> {
   // A lab of this name may have been created while the backup was unpacked. The cleanup below must not remove it.
   await mkdir(folder.path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
@@ -97,7 +97,7 @@ async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratc
   }
 }
 
-/** Members that are containers have their data in volumes of the engine. */
+/** Copies the backup's data into the container engine's volumes. */
 async function fillVolumes(lab: OpenLab, scratch: string): Promise<void> {
   const { loadClaims, loadStoreData } = await import('../backup/volume-files.ts');
   // Filling them needs the members' image, which may have to be built first.

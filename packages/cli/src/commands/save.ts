@@ -83,7 +83,7 @@ function rowOf({ name, madeAt, revision, objectCount, volumes, nodes, bytes }: S
   };
 }
 
-/** The name may stand before or after `--`. */
+/** The name may come before or after `--`. */
 export function saveNameOf([name, surplus]: readonly string[]): string | undefined {
   if (surplus !== undefined) throw new UsageError(`unexpected argument "${surplus}"`);
   return name;

@@ -42,7 +42,7 @@ export const cp = defineCommand({
     const write = ['sh', '-c', WRITE, 'sh', target.path];
     const words = [await commandOf(lab, source.member, read), await commandOf(lab, target.member, write)];
     const quoted = words.map((list) => list.map(shellQuote).join(' '));
-    // `docker exec` would take what is typed meanwhile, or the rest of a script's input.
+    // Without </dev/null, `docker exec` would consume the user's typing or the rest of a script's input.
     return runHere(['sh', '-c', `${quoted[0]} </dev/null | ${quoted[1]}`]);
   },
 });

@@ -61,7 +61,7 @@ export const trace = defineCommand({
     const receiver = flags.otlp === undefined ? undefined : otlpUrl(flags.otlp);
     const lab = await openLab(flags.name);
     requireCapability(lab.plan, 'keepsTraces');
-    // The object is read first, so that the steps include the write of its present version.
+    // The object is read first, so that the trace includes the write of its current version.
     const subject = await subjectOf(lab, object, await chooseNamespace(lab, flags.namespace));
     const found = await findTrace(lab, subject, flags.revision);
     process.stdout.write(render(found, lab.plan.name));
@@ -77,7 +77,7 @@ async function subjectOf(lab: DriverLab, words: ObjectWords, namespace: string):
     throw new Error(
       `${subject.kind}s are not traced, because their frequent writes would fill the trace buffer`,
     );
-  // The server's cache answers also while the store has no quorum.
+  // resourceVersion=0 reads from the watch cache, which also works while etcd has no quorum.
   const object = await read<KubeObject>(
     `${pathOf(subject, subject.namespace)}/${encodeURIComponent(subject.name)}?resourceVersion=0`,
   );

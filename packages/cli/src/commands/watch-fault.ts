@@ -15,12 +15,12 @@ import type { MemberPlan } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { gatherView } from '../status/gather.ts';
 
-const LOOK_MS = 40;
+const POLL_MS = 40;
 /** Stages that have not happened by then are reported as missing. */
 const GIVE_UP_MS = 5 * 60_000;
 /** After this long without a new stage, the command checks whether something prevents the next one. */
 const STILL_MS = 4000;
-/** An API server without its store holds requests back, and the stopwatch must not wait for them. */
+/** Without etcd, API requests hang, and the stopwatch must not wait for them. */
 const ANSWER_MS = 1000;
 
 /** Causes a fault in a member and prints the cluster's reaction stage by stage, as the dashboard's stopwatch does. */
@@ -39,7 +39,7 @@ export async function watchFault(
   let lastMs = performance.now();
   let obstacle: string | undefined;
   while (!watch.isOver && obstacle === undefined && performance.now() - watch.startMs < GIVE_UP_MS) {
-    await delay(LOOK_MS);
+    await delay(POLL_MS);
     const state = await Promise.race([observer.look(), delay(ANSWER_MS, undefined, { ref: false })]);
     if (state !== undefined) watch = advance(watch, state, performance.now());
     for (const stage of watch.stages) {
@@ -114,7 +114,7 @@ async function watchNode(lab: OpenLab, name: string): Promise<Observer> {
   };
 }
 
-/** Observes who the leader is, for members of the store, schedulers and controller managers. */
+/** Observes the leader among the etcd members, schedulers or controller managers. */
 function watchLeader(lab: OpenLab, member: MemberPlan): Observer {
   return {
     async look() {

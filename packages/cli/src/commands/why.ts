@@ -71,7 +71,7 @@ export const why = defineCommand({
     const diagnosis = forLab(diagnose(facts), lab);
     const key = [subject.namespace ?? [], subject.name].flat().join('/');
     const isPod = subject.group === '' && subject.kind === 'Pod';
-    // The answer is useful without the table, and the scheduler may still have one for a pod that is gone.
+    // The diagnosis is useful without the scheduler's table, and a table may still exist for a deleted pod.
     const table = !isPod
       ? undefined
       : await tableOf(lab, client, key).catch((error: unknown) => {
@@ -99,7 +99,7 @@ async function subjectOf(
   if (/^(pods?|po)$/.test(first)) return { ...PODS, namespace, name };
   if (!isOneWord) return findSubject(read, object, namespace);
   const exists = (path: string) => read(path).then(Boolean, () => false);
-  // A namespace may be named like a kind, so a pod in it comes first.
+  // A namespace may have the same name as a kind. In that case the pod takes precedence.
   if (await exists(`${pathOf(PODS, first)}/${encodeURIComponent(name)}`))
     return { ...PODS, namespace: first, name };
   return findSubject(read, object, namespace).catch(async (error: unknown) => {

@@ -104,7 +104,7 @@ async function matches(
   const all: string[] = [];
   for (const each of suggestions)
     if (each !== FILES) all.push(...(typeof each === 'string' ? [each] : await each(lab, words)));
-  // A name from a user's file must not add a line to the answer, or send an escape sequence to the terminal.
+  // A name from a user's file must not add a line to the output, or send an escape sequence to the terminal.
   const found = [...new Set(all)].filter((word) => word.startsWith(start) && !/\p{Cc}/u.test(word));
   return found.length === 0 && suggestions.includes(FILES)
     ? [FILES_LINE]

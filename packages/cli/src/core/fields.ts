@@ -1,8 +1,8 @@
 import { nearest, UsageError } from '@kubelab/component-base';
 
 /**
- * Reads an object of a configuration file field by field. Each field is checked for its type, and unknown fields are refused by name. Paths
- * in messages look like `lab.yaml: nodes[1].memory`.
+ * Reads an object in a configuration file field by field. It checks the type of each field, and rejects unknown ones. Paths in errors look
+ * like `lab.yaml: nodes[1].memory`.
  */
 export class Fields {
   readonly #values: Readonly<Record<string, unknown>>;
@@ -89,7 +89,7 @@ export class Fields {
     );
   }
 
-  /** Pairs that become flags, which only know `true` and `false` in lower case. */
+  /** A map whose entries become flags. Booleans are converted to lowercase, which flags require. */
   flagPairs(name: string): Record<string, string> | undefined {
     const pairs = this.pairs(name);
     if (pairs === undefined) return undefined;

@@ -15,10 +15,7 @@ interface K3dNode {
   readonly index: number;
 }
 
-/**
- * Converts a configuration of k3d (`kind: Simple`) as far as a lab supports it. Servers become nodes that also run ordinary pods, as in
- * k3d. Settings without an effect or without support are reported. Pure.
- */
+/** Converts a k3d configuration (`kind: Simple`). As in k3d, servers also run ordinary pods. Unsupported settings produce notices. Pure. */
 export function readK3dConfig(value: unknown, file: string): LabConfig {
   const notices: string[] = [];
   const ignore = (fields: Fields | undefined, names: readonly string[], why: string) => {
@@ -74,7 +71,7 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   const nodes = places.map((node): NodeSettings => {
     const forNode = <T>(entries: readonly { readonly nodes: readonly K3dNode[]; readonly value: T }[]) =>
       entries.filter((entry) => entry.nodes.includes(node)).map((entry) => entry.value);
-    // k3d's balancer forwards to all nodes that are named. One of them is enough, because every node serves the same ports.
+    // k3d's load balancer forwards to all matching nodes. One is enough here, because every node serves the same ports.
     const published = forNode(ports.map((entry) => ({ ...entry, nodes: entry.nodes.slice(0, 1) })));
     const given = forNode(args.filter(isForKubelet)).map((text) =>
       splitKubeletArg(text.slice(KUBELET_ARG.length)),
@@ -123,7 +120,7 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   };
 }
 
-/** k3d replaces `$NAME` and `${NAME}` in its files by variables of the environment. Other files stay as they are. Pure. */
+/** Expands `$NAME` and `${NAME}` in a k3d configuration, as k3d does. Other formats are returned unchanged. Pure. */
 export function expandK3dVariables(
   text: string,
   env: Readonly<Record<string, string | undefined>>,

@@ -14,8 +14,7 @@ export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 export const PROXY_MODE_HINT = 'use "kubelab up --proxy-mode" instead';
 
 /**
- * Converts a configuration of kind (`kind: Cluster`, `kind.x-k8s.io/v1alpha4`) as far as a lab supports it. Each of its nodes becomes a
- * node of the lab. Settings without an effect or without support are reported. Pure.
+ * Converts a kind configuration (`kind: Cluster`). Each of its nodes becomes a node of the lab. Unsupported settings produce notices. Pure.
  */
 export function readKindConfig(
   value: unknown,
@@ -102,7 +101,7 @@ function readKindNode(value: unknown, path: string, { ignore, parseYaml, tell }:
   return { role, node };
 }
 
-/** kind opens a port to the whole network unless told otherwise. A lab only does so when it is told to. */
+/** By default kind publishes a port on all interfaces, while a lab only publishes it on loopback. */
 function readKindPort(value: unknown, path: string, tell: KindReader['tell']): NodePort[] {
   const fields = new Fields(value, path);
   const name = `port ${fields.text('containerPort')}`;
@@ -118,8 +117,8 @@ function readKindPort(value: unknown, path: string, tell: KindReader['tell']): N
 }
 
 /**
- * Flags of the kubelet in a node's patches for kubeadm: `nodeRegistration.kubeletExtraArgs`, as names with values or as a list of both.
- * Most often they set labels. All else in the patches is reported.
+ * Extracts `nodeRegistration.kubeletExtraArgs` from a node's kubeadm patches, in map or list form. Anything else in a patch produces a
+ * notice.
  */
 function kubeletArgs(
   patches: readonly string[],
@@ -152,7 +151,7 @@ interface KubeadmPatch {
   };
 }
 
-/** Labels may be those that a kubelet must not give itself, so the lab sets them. */
+/** Parses `node-labels`. The lab applies them through the API, because a kubelet may not set some labels on its own Node. */
 function labelPairs(text = ''): Record<string, string> {
   const pairs = text.split(',').filter((pair) => pair.trim() !== '');
   return Object.fromEntries(pairs.map((pair) => pair.trim().split('=', 2) as [string, string]));

@@ -2,7 +2,7 @@ import { type FlagSpecs, parseFlags, UsageError } from '@kubelab/component-base'
 import { kubeletFlags } from '@kubelab/kubelet/flags';
 import type { KubeletArgs } from '@kubelab/lab/plan';
 
-/** Flags by which the lab connects its nodes. Other values would only break the node. */
+/** The kubelet flags that the lab sets itself. Overriding them would break the node. */
 const OWN: ReadonlySet<string> = new Set(
   [
     ['kubeconfig', 'bootstrap-kubeconfig', 'master', 'hostname-override', 'node-ip', 'address', 'port'],
@@ -14,7 +14,7 @@ const OWN: ReadonlySet<string> = new Set(
   ].flat(),
 );
 
-/** Why a component with these flags would reject the arguments; undefined if it takes them. Only names and types are checked. */
+/** The error that a component with these flags would give for the arguments, if any. Only names and types are checked. */
 export function flagProblem(specs: FlagSpecs, argv: readonly string[]): UsageError | undefined {
   const optional = Object.entries(specs).map(
     ([name, { type, description }]) => [name, { type, description }] as const,
@@ -28,14 +28,14 @@ export function flagProblem(specs: FlagSpecs, argv: readonly string[]): UsageErr
   }
 }
 
-/** Why the kubelet of a lab's node would not take this flag; undefined if it does. Pure. */
+/** The error for this kubelet flag, or undefined if it is valid. Pure. */
 export function kubeletArgProblem(name: string, value: string): UsageError | undefined {
   if (OWN.has(name))
     return new UsageError(`the kubelet flag --${name} is managed by kubelab and cannot be set`);
   return flagProblem(kubeletFlags, [`--${name}=${value}`]);
 }
 
-/** The flags of another tool's file that the kubelet takes. The others are reported. */
+/** Keeps the valid kubelet flags from a kind or k3d file, and reports the others. */
 export function usableKubeletArgs(args: KubeletArgs, tell: (notice: string) => void): KubeletArgs {
   return Object.fromEntries(
     Object.entries(args).filter(([name, value]) => {
@@ -51,7 +51,7 @@ export function splitKubeletArg(text: string): [name: string, value: string] {
   return [name, value];
 }
 
-/** Reads the words of `--kubelet-arg`: `max-pods=20`, with or without dashes before the name. */
+/** Parses the values of `--kubelet-arg`, such as `max-pods=20` or `--max-pods=20`. */
 export function readKubeletArgs(texts: readonly string[]): KubeletArgs {
   return Object.fromEntries(
     texts.map((text) => {
@@ -67,7 +67,7 @@ export function readKubeletArgs(texts: readonly string[]): KubeletArgs {
   );
 }
 
-/** Whether the node's kubelet makes its Node object. Until there is one the node does not take part in the cluster. */
+/** Whether the kubelet creates its own Node object. Otherwise the node is not part of the cluster until the user creates one. */
 export function registersItself(args: KubeletArgs = {}): boolean {
   return args['register-node'] !== 'false';
 }

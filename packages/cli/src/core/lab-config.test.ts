@@ -9,7 +9,7 @@ const parse = (yaml: string) => yamlValue(yaml, 'lab.yaml');
 const read = (yaml: string) => readLabConfig(parse(yaml), 'lab.yaml', parse);
 
 suite('a lab from a file', () => {
-  test('nodes are a number, or a list of what each is to have', () => {
+  test('nodes can be a number or a list of settings', () => {
     assert.equal(read('nodes: 4').nodes?.length, 4);
     const { nodes, registries } = read(`
       name: shop
@@ -29,7 +29,7 @@ suite('a lab from a file', () => {
     assert.equal(registries?.httpProxy, 'http://proxy:3128');
   });
 
-  test('texts stay as typed, and numbers and switches may be in quotes', () => {
+  test('strings stay as typed, and numbers and booleans may be quoted', () => {
     const config = read(`
       etcd: "1"
       featureGates: {WatchList: False}
@@ -64,7 +64,7 @@ suite('a lab from a file', () => {
     ['[1]', /expected a map/],
   ];
   for (const [yaml, message, hint] of wrong) {
-    test(`"${yaml}" is refused by its name`, () => {
+    test(`"${yaml}" is rejected with the name of the key`, () => {
       assert.throws(
         () => read(yaml),
         (error) => {
@@ -79,7 +79,7 @@ suite('a lab from a file', () => {
 });
 
 suite("kind's configuration files", () => {
-  test('each node of kind becomes one here, with its labels, ports and folders', () => {
+  test('each kind node becomes a lab node with its labels, ports and mounts', () => {
     const config = read(`
       kind: Cluster
       apiVersion: kind.x-k8s.io/v1alpha4
@@ -119,7 +119,7 @@ suite("kind's configuration files", () => {
     ]);
   });
 
-  test('ports are read as kind reads them, and what a patch sets in vain is named', () => {
+  test('ports are parsed as in kind, and ignored patch fields are reported', () => {
     const { nodes, notices, pathsFrom } = read(`
       kind: Cluster
       nodes:
@@ -138,14 +138,14 @@ suite("kind's configuration files", () => {
     assert.equal(pathsFrom, '.');
   });
 
-  test('without nodes it has one, on which pods run', () => {
+  test('the default is one schedulable node', () => {
     const { nodes, etcd } = read('kind: Cluster');
     assert.deepEqual([nodes?.length, nodes?.[0]?.taints, etcd], [1, undefined, 1]);
   });
 });
 
 suite("k3d's configuration files", () => {
-  test('servers and agents become nodes, and filters say which of them has what', () => {
+  test('servers and agents become nodes, and node filters select their settings', () => {
     const config = read(`
       apiVersion: k3d.io/v1alpha5
       kind: Simple
@@ -177,7 +177,7 @@ suite("k3d's configuration files", () => {
     ]);
   });
 
-  test('ranges name nodes, a port leads to one of them, and what has no effect is named', () => {
+  test('ranges select nodes, a port maps to one of them, and ignored settings are reported', () => {
     const { nodes = [], notices } = read(`
       kind: Simple
       agents: 3
@@ -200,7 +200,7 @@ suite("k3d's configuration files", () => {
     ]);
   });
 
-  test('variables are replaced, in no other file', () => {
+  test('environment variables are expanded only in k3d files', () => {
     assert.deepEqual(expandK3dVariables(`kind: Simple\nname: $A-\${A}$B`, { A: 'x' }), {
       text: 'kind: Simple\nname: x-x',
       notices: ['$B is not set, and is left empty'],
@@ -208,7 +208,7 @@ suite("k3d's configuration files", () => {
     assert.equal(expandK3dVariables('name: $A', { A: 'x' }).text, 'name: $A');
   });
 
-  test('what a filter cannot mean, or a port, is refused', () => {
+  test('invalid node filters and ports are rejected', () => {
     assert.throws(
       () => read('{kind: Simple, ports: [{port: 80, nodeFilters: [agnet]}]}'),
       /invalid node filter "agnet"/,

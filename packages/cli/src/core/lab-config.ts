@@ -17,8 +17,8 @@ import { kubeletExtraArgs, PORT_MAX, readNode } from './node-settings.ts';
 import { readSwitches } from './switches.ts';
 
 /**
- * Reads the configuration of a lab, of kind or of k3d. Throws a usage error that names the key. `parseYaml` reads the patches in kind's
- * files, which are texts. Pure.
+ * Reads a configuration in kubelab's, kind's or k3d's format. Throws a usage error that names the invalid key. `parseYaml` parses the
+ * kubeadm patches, which kind embeds as strings. Pure.
  */
 export function readLabConfig(value: unknown, file: string, parseYaml: (text: string) => unknown): LabConfig {
   const fields = new Fields(value, file);
@@ -53,7 +53,7 @@ export function readLabConfig(value: unknown, file: string, parseYaml: (text: st
   return config;
 }
 
-/** Only what the file has is returned, because what it leaves out stays as it is in an existing lab. */
+/** Returns only the keys that the file sets, so that an existing lab keeps its other values. */
 function readPartChoices(fields: Fields, file: string): Partial<LabConfig> {
   const words = fields.texts('upstream')?.flatMap(splitList);
   const upstreamDir = fields.text('upstreamDir');
@@ -93,7 +93,7 @@ function readNodes(fields: Fields): NodeSettings[] | undefined {
   return nodes;
 }
 
-/** `ipFamily` is a word of kind's `networking`, as the others are. */
+/** The keys have the same names as in kind's `networking` section. */
 function readNetwork(fields: Fields | undefined): Pick<LabConfig, 'network' | 'ipFamily'> {
   if (fields === undefined) return {};
   const ipFamily = fields.choice('ipFamily', IP_FAMILIES);

@@ -16,7 +16,7 @@ export function commandIndex(argv: readonly string[]): number {
   return at;
 }
 
-/** Moves the leading flags behind the command. */
+/** Moves the leading flags after the command. */
 export function commandFirst(argv: readonly string[]): readonly string[] {
   const at = commandIndex(argv);
   const command = argv[at];

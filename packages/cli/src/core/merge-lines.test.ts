@@ -12,7 +12,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   return found;
 }
 
-test('lines of several logs come in the order of their times', async () => {
+test('lines from several logs are merged by timestamp', async () => {
   const lines = (...times: string[]): LogLine[] => times.map((time) => ({ time, text: time }));
   const merged = mergeByTime([each(lines('1', '4')), each<LogLine>([]), each(lines('2', '3', '5'))]);
   assert.deepEqual(
@@ -21,13 +21,13 @@ test('lines of several logs come in the order of their times', async () => {
   );
 });
 
-test('a whole second is before its fractions', () => {
+test('a timestamp without a fraction sorts before the same second with one', () => {
   const [whole, part] = [parseLine('2026-01-01T00:00:05Z a'), parseLine('2026-01-01T00:00:05.1Z b')];
   assert.ok(isBefore(whole, part));
   assert.ok(!isBefore(part, whole));
 });
 
-test('a long line that was kept in parts is one line again', async () => {
+test('a long line that was stored in parts is joined', async () => {
   const kept = ['t1 stdout P lo', 't1 stdout F ng', 't2 stderr F ', 't3 stdout F last one'];
   assert.deepEqual(await all(joinCriLines(each(kept))), [
     { time: 't1', text: 'long' },

@@ -28,7 +28,7 @@ export async function* mergeByTime<T extends LogLine>(logs: readonly AsyncIterab
   }
 }
 
-/** Engines leave out trailing zeros in fractions of a second, so that `…:05Z` is before `…:05.1Z`. */
+/** Container runtimes omit trailing zeros from timestamps, so `…:05Z` has to sort before `…:05.1Z`. */
 export function isBefore(a: LogLine, b: LogLine): boolean {
   return timeKey(a.time) < timeKey(b.time);
 }

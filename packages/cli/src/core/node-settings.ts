@@ -11,7 +11,7 @@ import { kubeletArgProblem } from './kubelet-args.ts';
 
 export const PORT_MAX = 65_535;
 const TAINT = /^[\w./-]+(=[\w.-]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$/;
-/** The smallest size of a node. An engine and a few containers have to fit. */
+/** The minimum size of a node, which has to fit a container runtime and a few containers. */
 export const NODE_CPU_MIN = '100m';
 export const NODE_MEMORY_MIN = '128Mi';
 

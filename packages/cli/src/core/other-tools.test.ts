@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hintForOtherTools } from './other-tools.ts';
 
-test('who types a command of kind or k3d is told what it is called here', () => {
+test('a kind or k3d command gets a hint with the kubelab equivalent', () => {
   const cases: readonly (readonly [string, RegExp | undefined])[] = [
     ['create cluster --name x', /kubelab up/],
     ['cluster create x', /kubelab up/],

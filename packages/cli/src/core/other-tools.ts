@@ -1,4 +1,4 @@
-/** What the commands of kind and k3d are called here. Pure. */
+/** The kubelab equivalents of the commands of kind and k3d. Pure. */
 const HERE: readonly (readonly [RegExp, string])[] = [
   [/^(create cluster|cluster create)\b/, 'use "kubelab up" to create a lab'],
   [/^(delete clusters?|cluster delete)\b/, 'use "kubelab down" to delete a lab'],
@@ -14,7 +14,7 @@ const HERE: readonly (readonly [RegExp, string])[] = [
   [/^export logs\b/, 'use "kubelab export-logs" to write the logs to a folder'],
 ];
 
-/** A hint for these words of a command line, if kind or k3d would know them. */
+/** A hint if the arguments are a command of kind or k3d. */
 export function hintForOtherTools(words: readonly string[]): string | undefined {
   const text = words.slice(0, 2).join(' ');
   return HERE.find(([pattern]) => pattern.test(text))?.[1];

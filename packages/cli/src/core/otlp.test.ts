@@ -49,7 +49,7 @@ test('each actor is a service, and spans have hexadecimal ids, parents, nanoseco
   assert.deepEqual(body().resourceSpans, resourceSpans);
 });
 
-test('an address alone gets the path for traces, and what is no URL of HTTP is refused', () => {
+test('a URL without a path gets /v1/traces, and non-HTTP URLs are rejected', () => {
   assert.equal(otlpUrl('http://localhost:4318').href, 'http://localhost:4318/v1/traces');
   assert.equal(otlpUrl('https://tempo.example/otlp/v1/traces').pathname, '/otlp/v1/traces');
   for (const text of ['localhost:4318', '', 'file:///x']) assert.throws(() => otlpUrl(text), /--otlp/);

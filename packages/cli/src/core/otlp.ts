@@ -1,4 +1,4 @@
-/** A trace as the body of an OTLP/HTTP request in JSON, which Jaeger, Tempo and the OpenTelemetry Collector take. */
+/** Encodes a trace as OTLP/HTTP JSON, which Jaeger, Tempo and the OpenTelemetry Collector accept. */
 import { hash } from 'node:crypto';
 import { UsageError } from '@kubelab/component-base';
 import type { Span, Trace } from '@kubelab/inspect/trace';
@@ -7,7 +7,7 @@ import type { Span, Trace } from '@kubelab/inspect/trace';
 const KIND_INTERNAL = 1;
 const STATUS_ERROR = 2;
 
-/** Ids follow from the write, so a trace that is sent again later stays one trace. */
+/** The ID is derived from the write, so sending a trace again does not create a second one. */
 export function traceIdOf({ revision, spans }: Trace): string {
   return hexOf(`${spans[0]?.step?.uid} ${revision}`, 16);
 }
@@ -43,7 +43,7 @@ export function otlpOf(trace: Trace, lab: string): object {
   };
 }
 
-/** A receiver's address alone gets OTLP's path for traces. */
+/** Parses the receiver's URL. If it has no path, OTLP's default path for traces is used. */
 export function otlpUrl(text: string): URL {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol))

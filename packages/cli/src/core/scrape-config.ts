@@ -3,12 +3,12 @@ import { describeLab, inside, type LabPlan, type MemberPlan, membersOf } from '@
 export interface ScrapeFiles {
   /** The token of a service account that may read metrics. */
   readonly token: string;
-  /** The store's members require a certificate of their own authority. */
+  /** etcd requires a client certificate from its own CA. */
   readonly etcdCert: string;
   readonly etcdKey: string;
 }
 
-/** Ports of a node's processes beside its kubelet. */
+/** The metrics ports of the node's processes other than the kubelet. */
 const NODE_PORTS = { 'kube-proxy': 10_249, dns: 9153, ingress: 10_254 } as const;
 
 interface Job {
@@ -17,7 +17,7 @@ interface Job {
   readonly path?: string;
 }
 
-/** The configuration by which Prometheus scrapes every process of the lab. Pure. */
+/** A Prometheus configuration that scrapes every process of the lab. Pure. */
 export function scrapeConfig(plan: LabPlan, files: ScrapeFiles): Readonly<Record<string, unknown>> {
   const at = (kind: MemberPlan['kind'], port: string) =>
     membersOf(plan, kind)

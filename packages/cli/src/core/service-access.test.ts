@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ingress, Service } from '@kubelab/api';
-import { addressOf, waysTo } from './service-access.ts';
+import { addressesOf, addressOf } from './service-access.ts';
 
 const meta = (name: string) => ({ name, namespace: 'default', uid: name, resourceVersion: '1' });
 const port = { port: 80, nodePort: 30_080, protocol: 'TCP' };
@@ -35,8 +35,8 @@ const ingress = (host: string, extra: Partial<Ingress['spec']> = {}): Ingress =>
     },
   }) as Ingress;
 
-test('a Service is reached by Ingress, balancer address and the ports of ready nodes, in this order', () => {
-  const ways = waysTo(service, port, {
+test('the addresses of a Service are listed in the order Ingress, LoadBalancer, node ports of Ready nodes', () => {
+  const ways = addressesOf(service, port, {
     ingresses: [ingress('shop.localhost'), ingress('shop.example.org')],
     nodes: [node('a', '192.0.2.1', 'True'), node('b', '192.0.2.2', 'False')] as never,
     webPorts: { plain: 6080, tls: 6043 },
@@ -50,10 +50,10 @@ test('a Service is reached by Ingress, balancer address and the ports of ready n
 test('an Ingress with a certificate for the host is reached over TLS', () => {
   const secured = ingress('shop.localhost', { tls: [{ hosts: ['shop.localhost'] }] });
   const around = { ingresses: [secured], nodes: [], webPorts: { plain: 6080, tls: 6043 } };
-  assert.equal(waysTo(service, port, around)[0]?.address, 'https://shop.localhost:6043/');
+  assert.equal(addressesOf(service, port, around)[0]?.address, 'https://shop.localhost:6043/');
 });
 
-test('only what a browser speaks is an address for one', () => {
+test('only HTTP and HTTPS ports get a URL', () => {
   const cases: readonly (readonly [Parameters<typeof addressOf>[0], string])[] = [
     [{ port: 80 }, 'http://h:1'],
     [{ port: 443 }, 'https://h:1'],

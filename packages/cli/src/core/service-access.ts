@@ -4,8 +4,8 @@ import type { DeepReadonly } from '@kubelab/client';
 
 type ServicePort = NonNullable<DeepReadonly<Service>['spec']['ports']>[number];
 
-/** A way by which this machine reaches a port of a Service. */
-export interface Way {
+/** An address at which this machine can reach a port of a Service. */
+export interface ServiceAddress {
   /** `http://10.89.0.201`, or `10.89.0.201:3306` for protocols that browsers do not support. */
   readonly address: string;
   readonly by: string;
@@ -27,9 +27,13 @@ const OTHER_PROTOCOLS = new Set([
   21, 22, 25, 53, 389, 1883, 2379, 3306, 5432, 5672, 6379, 9092, 11_211, 27_017,
 ]);
 
-/** All ways from this machine to the port, the most convenient first. Pure. */
-export function waysTo(service: DeepReadonly<Service>, port: ServicePort, around: LabAccess): Way[] {
-  const way = (host: string, number: number, by: string): Way => ({
+/** All addresses of the port, the most convenient first. Pure. */
+export function addressesOf(
+  service: DeepReadonly<Service>,
+  port: ServicePort,
+  around: LabAccess,
+): ServiceAddress[] {
+  const way = (host: string, number: number, by: string): ServiceAddress => ({
     address: addressOf(port, host, number),
     by,
     host,
@@ -40,7 +44,7 @@ export function waysTo(service: DeepReadonly<Service>, port: ServicePort, around
     ({ ip, hostname }) => ip ?? hostname ?? [],
   );
   return [
-    ...ingressWays(service, port, around),
+    ...ingressAddresses(service, port, around),
     ...balancers.map((host) => way(host, port.port, 'LoadBalancer address')),
     ...(service.spec.externalIPs ?? []).map((host) => way(host, port.port, 'external address')),
     ...(port.nodePort
@@ -64,15 +68,12 @@ function withPort(host: string, number: number, usual: number): string {
   return number === usual ? host : `${host}:${number}`;
 }
 
-/**
- * Hosts of Ingresses that end in `localhost` resolve to loopback by themselves. For others the address that they have to resolve to is
- * shown.
- */
-function ingressWays(
+/** The URLs of the Ingress rules for this port. Only hosts that end in `localhost` are included, because they need no DNS setup. */
+function ingressAddresses(
   service: DeepReadonly<Service>,
   port: ServicePort,
   { ingresses, webPorts }: LabAccess,
-): Way[] {
+): ServiceAddress[] {
   if (webPorts === undefined) return [];
   const isMeant = (backend: DeepReadonly<Ingress>['spec']['defaultBackend']) => {
     const named = backend?.service;

@@ -2,7 +2,7 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import type { LabConfig } from '@kubelab/lab/plan';
 import { booleanOf, type Fields } from './fields.ts';
 
-/** Converts kind's map of enabled and disabled switches to the syntax of the members' flags. */
+/** Converts the `featureGates` and `runtimeConfig` maps to the syntax of the components' flags. */
 export function readSwitches(fields: Fields): Pick<LabConfig, 'featureGates' | 'runtimeConfig'> {
   const words = (name: string) => {
     const pairs = fields.pairs(name);

@@ -1,7 +1,7 @@
 /** Formats parts of messages. Pure. */
 import type { LabPlan } from '@kubelab/lab/plan';
 
-/** What a command that is shown for this lab needs after its words. A lab of the default name needs nothing. */
+/** The `--name` flag for a suggested command, with a leading space. Empty for the default lab. */
 export function nameFlag({ name }: Pick<LabPlan, 'name'>): string {
   return name === 'lab' ? '' : ` --name ${name}`;
 }

@@ -1,4 +1,4 @@
-/** Shows on stderr how far a crash test is: a bar in a terminal, and otherwise a line for each trial. */
+/** Shows the progress of a crash test on stderr: a bar on a terminal, and otherwise one line for each trial. */
 import { durationText, faultText, type TrialResult } from '@kubelab/crashtest';
 import { plainText } from '@kubelab/inspect/plain-text';
 

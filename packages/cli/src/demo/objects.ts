@@ -27,7 +27,7 @@ const TYPES: readonly ResourceType[] = [
 ];
 const namespace = DEMO_NAMESPACE;
 
-/** Creates the demo's objects, or sets them back to what the manifests say. The count is kept. */
+/** Creates the demo's objects, or restores them from the manifests. The visit counter keeps its value. */
 export async function applyDemo(client: KubeClient): Promise<void> {
   for (const object of await demoObjects()) {
     const type = TYPES.find(({ kind }) => kind === object.kind);
@@ -40,19 +40,19 @@ export async function applyDemo(client: KubeClient): Promise<void> {
   }
 }
 
-export async function demoState(client: KubeClient): Promise<'absent' | 'present' | 'leaving'> {
+export async function demoState(client: KubeClient): Promise<'absent' | 'present' | 'terminating'> {
   const { items } = await client.list(Namespace, { fieldSelector: `metadata.name=${namespace}` });
   if (items[0] === undefined) return 'absent';
-  return items[0].metadata.deletionTimestamp === undefined ? 'present' : 'leaving';
+  return items[0].metadata.deletionTimestamp === undefined ? 'present' : 'terminating';
 }
 
-/** Takes the next step of the demo's removal, and says what is left of it. Returns undefined when nothing is. */
+/** Continues deleting the demo, and describes what is left. Returns undefined once it is gone. */
 export async function removeDemo(client: KubeClient): Promise<string | undefined> {
   const state = await demoState(client);
   if (state === 'absent') return undefined;
   if (state === 'present') await client.delete(Namespace, { name: namespace });
   const [pods, alive] = await Promise.all([client.list(Pod, { namespace }), readyNodes(client)]);
-  // A dead node cannot report that its pods have ended, so they would keep the namespace until it returns.
+  // Pods on a dead node would stay in Terminating and block the deletion of the namespace, so they are force-deleted.
   for (const { metadata } of pods.items.filter(({ spec }) => !alive.has(spec.nodeName ?? ''))) {
     await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch(ignoring('NotFound'));
   }

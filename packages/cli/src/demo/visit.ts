@@ -7,7 +7,7 @@ const ANSWER_MS = 5000;
 /** Visits the demo through its Ingress as a browser does, and says what went wrong. Returns undefined if the visit was counted. */
 export function failedVisit(webPort: number): Promise<string | undefined> {
   return new Promise((resolve) => {
-    // Browsers know names below "localhost", but not every system's resolver does.
+    // Browsers resolve *.localhost, but not every system resolver does.
     const place = { host: '127.0.0.1', port: webPort, path: '/visit', headers: { host: DEMO_HOST } };
     const fail = ({ message }: Error) => resolve(`cannot connect to 127.0.0.1:${webPort}: ${message}`);
     http

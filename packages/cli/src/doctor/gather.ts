@@ -39,7 +39,7 @@ interface Subject {
   readonly driver?: DriverName | undefined;
 }
 
-/** Looks at the machine and changes nothing on it. */
+/** Inspects the machine without changing anything. */
 export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<Facts> {
   const lab = plan && describeLab(plan);
   if (lab?.needsEngine) await useEngineOf(folder);
@@ -53,7 +53,7 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     describeDriver(driver ?? 'docker').needsEngine;
   const used = isUsed ? engine : undefined;
   const home = dirname(folder.path);
-  const [compose, buildx, kubectl, netns, kernel, takenPorts, firewall, wayOut] = await Promise.all([
+  const [compose, buildx, kubectl, netns, kernel, takenPorts, firewall, uplink] = await Promise.all([
     versionOf('docker', 'compose', 'version').then(
       (found) => found ?? versionOf('docker-compose', 'version'),
     ),
@@ -83,7 +83,7 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     kernel,
     takenPorts,
     firewall,
-    wayOut,
+    uplink,
     // A container's user may have no name.
     subordinateIds: mayBeRootless(engine) ? await subordinateIds().catch(() => undefined) : undefined,
     nameFlag: plan && nameFlag(plan),

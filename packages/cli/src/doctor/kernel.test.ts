@@ -9,7 +9,7 @@ import { MODULES } from './core/facts.ts';
 import { engineKernel, missingModules, ownKernel } from './kernel.ts';
 import { answers, GIB, MAC } from './testing/machines.ts';
 
-test('this kernel is read, with the disk of a folder that is not there yet', {
+test('reads the facts of this kernel, and the free space for a folder that does not exist yet', {
   skip: process.platform !== 'linux',
 }, async () => {
   const kernel = await ownKernel(join(tmpdir(), 'not yet', 'there'), release());
@@ -19,7 +19,7 @@ test('this kernel is read, with the disk of a folder that is not there yet', {
   assert.ok((kernel.inotifyWatches ?? 0) > 0);
 });
 
-test("without an image, a virtual machine is known by the engine's word", async (t) => {
+test('without an image, the facts about a virtual machine come from docker info', async (t) => {
   onlyPrograms(t, { docker: '[ "$1" = images ]' });
   const engine = readEngine(answers({ MemTotal: 2 * GIB, MemoryLimit: false }), MAC);
   assert.equal(engine.state, 'running');
@@ -30,7 +30,7 @@ test("without an image, a virtual machine is known by the engine's word", async 
   });
 });
 
-test('a module counts if it is built in or installed, and none is missed without lists', async (t) => {
+test('a module may be built in or installed, and none is reported missing without the module lists', async (t) => {
   const folder = onlyPrograms(t, {});
   assert.equal(await missingModules(folder), undefined);
   const installed = MODULES.filter((name) => name !== 'overlay' && name !== 'veth');

@@ -4,7 +4,7 @@ import type { RunningEngine } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { type KernelFacts, MODULES } from './core/facts.ts';
 
-/** Prints one fact a line, on this machine or in a container. `$1` is a folder on the disk that matters, which need not exist yet. */
+/** Prints one fact per line, on this machine or in a container. `$1` is a folder on the disk to measure, and need not exist yet. */
 const SCRIPT = `
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo cgroup 2 $(cat /sys/fs/cgroup/cgroup.controllers)
 elif [ -d /sys/fs/cgroup ]; then echo cgroup 1 $(ls /sys/fs/cgroup | tr , ' '); fi
@@ -43,7 +43,7 @@ export async function ownKernel(folder: string, release: string): Promise<Kernel
   return { ...parseKernel(text ?? ''), missingModules: await missingModules(`/lib/modules/${release}`) };
 }
 
-/** The facts of the engine's virtual machine. Most of them need a container, and so are known once kubelab's image is there. */
+/** The facts about the engine's virtual machine. Most of them need a container, so they are only available once kubelab's image exists. */
 export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts> {
   const [image] = (await tryDocker('images', '--quiet', 'kubelab'))?.split('\n') ?? [];
   const options = ['--rm', '--network', 'none', '--entrypoint', 'sh'];
@@ -57,7 +57,7 @@ export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts
   };
 }
 
-/** Undefined if the kernel's lists are not there, as in a container. */
+/** Undefined if the kernel's module lists are missing, as in a container. */
 export async function missingModules(
   folder: string,
   names: readonly string[] = MODULES,

@@ -69,7 +69,7 @@ export async function writeJoinObjects(client: KubeClient, { folder, plan }: Dri
     { apiGroups: [''], resources: ['serviceaccounts/token'], resourceNames: accounts, verbs: ['create'] },
   ];
   await grant(inSystem('kubelab:join'), [group(JOIN_GROUP)], joinRules);
-  // Nodes on other machines write their ends of the links there, and the supervisor makes the lab's.
+  // Nodes on other machines record their end of the link here, and the supervisor creates the lab's end.
   await ensure(client, ConfigMap, { metadata: inSystem(JOIN_LINKS), data: {} });
   const linkRules = [onConfig(JOIN_LINKS, ['get', 'list', 'watch', 'update'])];
   await grant(inSystem('kubelab:links'), [group(JOIN_GROUP), user('kubelab:members')], linkRules);

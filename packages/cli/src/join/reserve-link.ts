@@ -6,7 +6,7 @@ import { freeNodeAddress, JOIN_LINKS, type NodeLink, parseLinks, VNI_MAX } from 
 const PLACE = { namespace: 'kube-system', name: JOIN_LINKS };
 const TRIES_MAX = 20;
 
-/** Where a node on another machine is to be: its machine, and the part of the lab that it joins. */
+/** Describes a node that joins from another machine. */
 export interface LinkRequest {
   readonly node: string;
   readonly machine: string;
@@ -42,7 +42,7 @@ export function requireAddress(memberCidr: string, taken: ReadonlySet<string>) {
   return free;
 }
 
-/** Ends the lab's link to a node that leaves. */
+/** Removes the link to a node that is leaving the lab. */
 export async function releaseLink(client: KubeClient, node: string): Promise<void> {
   await client
     .patch(ConfigMap, PLACE, { data: { [node]: null } }, { type: 'merge' })

@@ -55,7 +55,7 @@ test('KIND-1: a lab that kind did not create is neither listed nor deleted', asy
 });
 
 suite("a cluster in the user's kubeconfig", () => {
-  test('it goes to --kubeconfig, or the first file of $KUBECONFIG that exists, or the last', async () => {
+  test('it is added to --kubeconfig, or else the first existing file in $KUBECONFIG, or else the last', async () => {
     assert.equal(kubeconfigTarget(undefined), at('.kube/config'));
     process.env.KUBECONFIG = `${at('a')}::${at('b')}:${at('c')}`;
     assert.equal(kubeconfigTarget(undefined), at('c'));
@@ -87,7 +87,7 @@ suite("a cluster in the user's kubeconfig", () => {
 });
 
 suite('--install', () => {
-  test('the program can be written twice, and answers as kind', async () => {
+  test('the wrapper can be installed twice, and behaves like kind', async () => {
     const lines: string[] = [];
     await install(at("it's bin"), { ...SILENT, info: (line) => void lines.push(line) });
     const path = await install(at("it's bin"), SILENT);

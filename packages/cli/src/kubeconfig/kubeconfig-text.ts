@@ -7,7 +7,7 @@ import { contentOf, yamlDocuments } from '../yaml-file.ts';
 const LISTS = ['clusters', 'users', 'contexts'] as const;
 type ListName = (typeof LISTS)[number];
 const CURRENT = 'current-context';
-/** A lab's context notes under this name which context was the current one before it. kubectl keeps extensions. */
+/** The name of the extension in which a lab's context records the previous current context. kubectl preserves extensions. */
 const PREVIOUS = 'kubelab.dev/previous-context';
 
 interface Entry {
@@ -71,9 +71,9 @@ export function updateCredentials(
   return config.toString();
 }
 
-/** Removes the entries of this name, and makes the context before it the current one again. Undefined when there are none. */
+/** Removes the entries with this name, and restores the previous current context. Undefined if there are none. */
 export function removeContext(text: string, file: string, name: string): string | undefined {
-  // A file that never had the lab is none of its business, even if it is broken.
+  // A file that does not mention the lab is not parsed, so it may even be invalid.
   if (!text.includes(name)) return undefined;
   const config = new KubeconfigText(text, file);
   return config.remove(name) ? config.toString() : undefined;
@@ -123,7 +123,7 @@ class KubeconfigText {
   }
 
   setCurrent(name: string): void {
-    // Quotes keep a name such as "1" or "no" a text.
+    // Without quotes, a name such as "1" or "no" would not be a string.
     const node = this.#document.createNode(name);
     if (/^([^a-z]|(y|n|yes|no|on|off|true|false|null|)$)/i.test(name)) node.type = 'QUOTE_DOUBLE';
     this.#set(CURRENT, node);
@@ -138,7 +138,7 @@ class KubeconfigText {
     const contexts = before.contexts ?? [];
     const noted = previousOf(contexts.find((entry) => entry?.name === name));
     const previous = contexts.some((entry) => entry?.name === noted) ? (noted ?? '') : '';
-    // A lab that was merged after this one goes back to where this one would have.
+    // A lab that was merged after this one inherits this one's previous context.
     for (const [index, entry] of contexts.entries()) {
       if (previousOf(entry) !== name) continue;
       const place = entry.context?.extensions?.findIndex((each) => each.name === PREVIOUS);
@@ -162,7 +162,7 @@ class KubeconfigText {
     return texts.join('').replaceAll('\n', this.#lineEnd);
   }
 
-  /** Of a doubled key the last one counts. */
+  /** If a key is duplicated, the last one wins. */
   #pair(key: string): Pair | undefined {
     return this.#top.items.findLast((pair) => isScalar(pair.key) && pair.key.value === key);
   }

@@ -37,8 +37,8 @@ const remove = (text: string, name = 'kubelab-a') => removeContext(text, 'config
 const asKubectl = (text: string) => parse(text, { version: '1.1', uniqueKeys: false }) as Kubeconfig;
 const contextsOf = (text: string) => asKubectl(text).contexts?.map(({ name }) => name);
 
-suite("a lab in the text of the user's kubeconfig", () => {
-  test('it is added as the current context, twice as once, and kubectl reads the rest as before', () => {
+suite('editing the text of a kubeconfig', () => {
+  test('adding a lab sets the current context, is idempotent, and preserves the other entries', () => {
     const merged = add(add(THEIRS));
     assert.equal(asKubectl(merged)['current-context'], 'kubelab-a');
     assert.deepEqual(contextsOf(merged), ['no', 'kubelab-a']);
@@ -48,12 +48,12 @@ suite("a lab in the text of the user's kubeconfig", () => {
     ]);
   });
 
-  test('taken out again it leaves quotes, comments, line ends and the current context as they were', () => {
+  test('removing a lab restores the quotes, comments, line endings and current context', () => {
     for (const text of [THEIRS, THEIRS.replaceAll('\n', '\r\n')]) assert.equal(remove(add(add(text))), text);
     assert.equal(remove(THEIRS), 'unchanged');
   });
 
-  test('two labs give the current context back in either order', () => {
+  test('the original context is restored whichever of two labs is removed first', () => {
     const both = add(add(THEIRS), 'kubelab-b');
     assert.equal(remove(remove(both), 'kubelab-b'), THEIRS);
     assert.equal(remove(remove(both, 'kubelab-b')), THEIRS);
@@ -66,7 +66,7 @@ suite("a lab in the text of the user's kubeconfig", () => {
     assert.deepEqual(JSON.parse(remove(merged)), theirs);
   });
 
-  test('empty files, empty lists and doubled keys are taken, as by kubectl', () => {
+  test('empty files, empty lists and duplicate keys are accepted, as in kubectl', () => {
     for (const text of [
       '',
       '# nothing\n',
@@ -77,7 +77,7 @@ suite("a lab in the text of the user's kubeconfig", () => {
       assert.deepEqual(contextsOf(add(text)), ['kubelab-a'], text);
   });
 
-  test('what is no kubeconfig is refused with the name of the file', () => {
+  test('a file that is not a kubeconfig is rejected by name', () => {
     for (const text of [
       'a: [',
       '- a',
@@ -91,7 +91,7 @@ suite("a lab in the text of the user's kubeconfig", () => {
   });
 });
 
-suite("the file of the user's kubeconfig", () => {
+suite("the user's kubeconfig file", () => {
   const plan = { name: 'a' } as LabPlan;
   let [folder, path] = ['', ''];
   const merge = (name = 'a') =>
@@ -103,7 +103,7 @@ suite("the file of the user's kubeconfig", () => {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  test('is written through a link, and the copy of it is the first one', async () => {
+  test('is written through a symbolic link, and only backed up before the first change', async () => {
     await writeFile(join(folder, 'real'), THEIRS);
     await symlink('real', path);
     await Promise.all([merge(), merge('b')]);
@@ -147,7 +147,7 @@ suite("the file of the user's kubeconfig", () => {
     assert.equal(await readFile(path, 'utf8'), merged.replace(oldCert, cert).replace(oldKey, key));
   });
 
-  test('is left alone when it is broken or too large, and a lab that is not in it can go', async () => {
+  test('is not changed if it is invalid or too large, which does not block removing another lab', async () => {
     await writeFile(path, 'a: [');
     await assert.rejects(merge(), new RegExp(`${path}: .* at line 1`));
     await removeFromKubeconfig(plan);

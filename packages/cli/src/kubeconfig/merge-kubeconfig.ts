@@ -81,7 +81,7 @@ export async function changeKubeconfig(
   }
 }
 
-/** The file as it was before the first change is kept beside it. */
+/** Before the first change, a backup copy is saved next to the file. */
 async function rewrite(path: string, change: (text: string) => string | undefined): Promise<void> {
   const isThere = existsSync(path);
   const after = change(isThere ? await readText(path) : '');

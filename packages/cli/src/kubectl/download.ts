@@ -11,7 +11,7 @@ import { http } from '@kubelab/component-base/http';
 const RELEASES = 'https://dl.k8s.io/release';
 const SILENCE_MS = 30_000;
 const REDIRECTS_MAX = 5;
-/** Go's names of processors, where they are not Node's. */
+/** Go's names for CPU architectures, where they differ from Node's. */
 const PROCESSORS: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -43,7 +43,7 @@ export async function download(url: string, path: string, env: Environment): Pro
     throw new Error(`checksum mismatch for ${url}: its SHA-256 is ${actual}, expected ${published}`);
 }
 
-/** curl and Go also take a proxy without a scheme, which Node does not. */
+/** curl and Go accept a proxy without a scheme, but Node does not. */
 function proxiesOf(env: Environment): Record<string, string> {
   const read = (name: string) => env[name] || env[name.toUpperCase()] || '';
   const url = (proxy: string) => (proxy === '' || proxy.includes('://') ? proxy : `http://${proxy}`);
@@ -73,7 +73,7 @@ async function get(start: string, proxyEnv: Record<string, string>): Promise<Inc
 function send(url: URL, proxyEnv: Record<string, string>): Promise<IncomingMessage> {
   const isTls = url.protocol === 'https:';
   const options = { proxyEnv, timeout: SILENCE_MS };
-  // A company's proxy signs with an authority that only the system's own list has.
+  // A corporate proxy's CA is usually only in the system's trust store.
   const agent = isTls
     ? new https.Agent({ ...options, ca: [...getCACertificates(), ...getCACertificates('system')] })
     : new http.Agent(options);

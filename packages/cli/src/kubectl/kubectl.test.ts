@@ -11,9 +11,9 @@ import { after, before, suite, test } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { download, kubectlUrl } from './download.ts';
-import { divideWords } from './words.ts';
+import { splitArguments } from './words.ts';
 
-suite('the words of kubelab kubectl', () => {
+suite('the arguments of kubelab kubectl', () => {
   for (const [typed, own, theirs] of [
     ['get nodes', '', 'get nodes'],
     ['-- get nodes', '', 'get nodes'],
@@ -26,16 +26,16 @@ suite('the words of kubelab kubectl', () => {
     ['get --help', '', 'get --help'],
   ] as const)
     test(`"${typed}" gives kubectl "${theirs}"`, () => {
-      const divided = divideWords(typed.split(' '));
+      const divided = splitArguments(typed.split(' '));
       assert.deepEqual([divided.own.join(' '), divided.theirs.join(' ')], [own, theirs]);
     });
 
-  test('--name without a value is refused', () => {
-    assert.throws(() => divideWords(['--name', '--', 'get', 'nodes']), /requires a lab name/);
+  test('--name without a value is rejected', () => {
+    assert.throws(() => splitArguments(['--name', '--', 'get', 'nodes']), /requires a lab name/);
   });
 });
 
-test("kubectl's address has the release and Go's names of the platform", () => {
+test("the download URL contains the release and Go's names for the platform", () => {
   assert.equal(
     kubectlUrl({}, { platform: 'darwin', arch: 'arm64' }),
     'https://dl.k8s.io/release/v1.36.0/bin/darwin/arm64/kubectl',
@@ -91,7 +91,7 @@ suite('fetching kubectl', () => {
     await rm(folder, { recursive: true });
   });
 
-  test('a file with the published sum is taken, also after a redirect', async () => {
+  test('a file with the published checksum is accepted, also after a redirect', async () => {
     await download(`${secure}/moved/kubectl`, file, {});
     assert.equal(await readFile(file, 'utf8'), PROGRAM);
   });
@@ -102,10 +102,10 @@ suite('fetching kubectl', () => {
     ['portal', /contains no SHA-256/],
     ['to-plain', /redirects to an address without TLS/],
   ] as const)
-    test(`the site "${how}" is refused with the cause`, () =>
+    test(`a download from the site "${how}" fails with the cause`, () =>
       assert.rejects(download(`${secure}/${how}/kubectl`, file, {}), message));
 
-  test('the proxy variables are honoured in both cases of letters, and without a scheme', async () => {
+  test('proxy variables work in uppercase and lowercase, and without a scheme', async () => {
     const url = `${secure}/good/kubectl`;
     await download(url, file, { HTTPS_PROXY: `http://${proxyAddress}`, no_proxy: '127.0.0.1' });
     assert.deepEqual(tunnels, []);

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import type { OpenLab } from '@kubelab/lab';
 import { RELEASE } from './download.ts';
 import { keptKubectl, provideKubectl } from './provide.ts';
@@ -47,7 +47,7 @@ async function assertVersion(path: string, version: string): Promise<void> {
 }
 
 test(
-  "the image's kubectl is kept under its own version, until the user agrees to the release",
+  "the image's kubectl is cached under its own version until the user agrees to download the release",
   onLinux,
   async (t) => {
     const state = await machine(t);

@@ -43,7 +43,7 @@ export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<s
   if (keptKubectl() === legacyPath())
     await keep((target) => copyFile(legacyPath(), target).then(() => versionOf(target)));
   const kept = [keptKubectl()].find(existsSync);
-  // A user who has settled for another version is not asked again.
+  // A user who has already accepted another version is not asked again.
   if (kept !== undefined && (kept === cachedPath(RELEASE) || !mayFetch)) return kept;
   const url = kubectlUrl(process.env, process);
   let failure: unknown;

@@ -1,10 +1,10 @@
 import { UsageError } from '@kubelab/component-base';
 
 /**
- * Divides the words after `kubelab kubectl`. kubelab's own flags come first, and everything from the first other word on is kubectl's,
- * because kubectl has a `--name` and a `--` of its own.
+ * Splits the arguments of `kubelab kubectl`. kubelab's flags come first, and everything from the first other argument on goes to kubectl,
+ * which has its own `--name` and `--`.
  */
-export function divideWords(argv: readonly string[]): { own: string[]; theirs: string[] } {
+export function splitArguments(argv: readonly string[]): { own: string[]; theirs: string[] } {
   let count = 0;
   for (;;) {
     const word = argv[count] ?? '';

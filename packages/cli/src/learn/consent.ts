@@ -6,7 +6,7 @@ import { isWithinLesson } from './show.ts';
 /** The folders that this process has warned about. A warning is not consent, so it is not stored. */
 const warned = new Set<string>();
 
-/** Asks one question for all of the lessons that need it. Throws an error unless they may run. */
+/** Asks for consent once for all lessons that need it. Throws an error if the user declines. */
 export async function requireConsent(
   lessons: readonly Lesson[],
   driver: Driver,

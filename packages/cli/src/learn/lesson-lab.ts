@@ -1,4 +1,4 @@
-/** The lab in which lessons are played, and what the player needs of the command line. */
+/** Creates and starts the lab for lessons, and gives the lesson player access to its operations. */
 import { realpath } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '@kubelab/component-base';
@@ -15,7 +15,7 @@ import { THIS_COMMAND } from '../this-command.ts';
 import { requireConsent } from './consent.ts';
 import { isWithinLesson } from './show.ts';
 
-export interface LabWish {
+export interface LessonLabOptions {
   readonly name: string;
   readonly driver: string | undefined;
   readonly timings?: string | undefined;
@@ -31,8 +31,8 @@ const NODES = [
   { name: LESSON_NODES[1] },
 ];
 
-/** The lab of this name, if there is one. A lab that was not made for lessons is refused, because lessons reset theirs. */
-export async function findLessonLab({ name, driver }: LabWish): Promise<OpenLab | undefined> {
+/** The lab with this name, if there is one. A lab that was not created for lessons is rejected, because a lesson would reset it. */
+export async function findLessonLab({ name, driver }: LessonLabOptions): Promise<OpenLab | undefined> {
   const folder = new LabFolder(name);
   if ((await folder.read()) === undefined) return undefined;
   const lab = await openFolder(folder);
@@ -50,13 +50,16 @@ export async function findLessonLab({ name, driver }: LabWish): Promise<OpenLab 
 }
 
 /**
- * Creates the lab if it is missing, and starts it if it is stopped. Members that a lesson has killed stay down. Before anything is created
- * or started, the user is asked about those of `lessons` that need consent.
+ * Creates the lab if it does not exist, and starts it if it is stopped. Members that a lesson has killed stay down. If any of `lessons`
+ * need consent, the user is asked first.
  */
-export async function runningLab(wish: LabWish, lessons: readonly Lesson[] = []): Promise<OpenLab> {
-  const known = await findLessonLab(wish);
-  if (known !== undefined) await requireConsent(lessons, known.plan.driver, wish.yes);
-  const lab = known ?? (await planLessonLab(wish, lessons));
+export async function runningLab(
+  options: LessonLabOptions,
+  lessons: readonly Lesson[] = [],
+): Promise<OpenLab> {
+  const known = await findLessonLab(options);
+  if (known !== undefined) await requireConsent(lessons, known.plan.driver, options.yes);
+  const lab = known ?? (await planLessonLab(options, lessons));
   const node = requireMember(lab.plan, LESSON_NODES[0]);
   const states = await lab.driver.status(lab);
   const state = states.get(node.name)?.state ?? 'down';
@@ -70,13 +73,13 @@ export async function runningLab(wish: LabWish, lessons: readonly Lesson[] = [])
   return openFolder(lab.folder);
 }
 
-/** Starts only the node of the terminal. It does not wait for the node to be Ready, because the lesson may have stopped the API. */
+/** Starts only the node that runs the terminal. It does not wait for Ready, because the lesson may have stopped the API server. */
 async function startNode(lab: OpenLab, node: MemberPlan): Promise<OpenLab> {
   warn(`Starting ${node.name}, which runs the lesson's terminal and checks.`);
   await (await import('../operations/start.ts')).startMembers(lab, [node]);
   const machine = firstMachine(lab);
   const untilMs = performance.now() + READY_MS;
-  // The node has no process to enter at first.
+  // Commands fail until the node's main process is running.
   while ((await machine?.isUsable().catch(() => false)) === false) {
     if (performance.now() > untilMs)
       throw new Error(`${node.name} did not start: see "kubelab logs ${node.name} --name ${lab.plan.name}"`);
@@ -85,7 +88,7 @@ async function startNode(lab: OpenLab, node: MemberPlan): Promise<OpenLab> {
   return openFolder(lab.folder);
 }
 
-export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
+export function hostOf(lab: OpenLab, { yes }: LessonLabOptions): Host {
   return {
     tell: (text) => void process.stderr.write(asCalled(text)),
     async approve(lesson) {
@@ -101,7 +104,7 @@ export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
       await resetToSave(lab.plan.name, { save: FIRST_READY }, report);
     },
     async programs() {
-      // The members' image has its own.
+      // The node image already contains these programs.
       if (!describeLab(lab.plan).usesHostPrograms) return {};
       const kubectl = (await findProgram('kubectl')) ?? (await provideKubectl(lab, yes));
       return { node: process.execPath, kubectl: await realpath(kubectl) };
@@ -110,7 +113,7 @@ export function hostOf(lab: OpenLab, { yes }: LabWish): Host {
 }
 
 async function planLessonLab(
-  { name, driver: wanted, timings, yes }: LabWish,
+  { name, driver: wanted, timings, yes }: LessonLabOptions,
   lessons: readonly Lesson[],
 ): Promise<OpenLab> {
   const [{ requestOf }, { usableDriver }, { chooseRuntime }, { createLab }] = await Promise.all([

@@ -11,7 +11,7 @@ export function isWithinLesson(): boolean {
   return process.env[WITHIN_LESSON] !== undefined;
 }
 
-/** A command of the player as it is typed where this one was. */
+/** A `learn` command as the user has to type it, which differs inside and outside the lab. */
 export function learnCommand(lab: string, word: string): string {
   if (isWithinLesson()) return `kubelab learn ${word}`;
   return `${KUBELAB} learn ${word}${lab === DEFAULT_LAB ? '' : ` --name ${lab}`}`;

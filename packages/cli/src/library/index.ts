@@ -10,8 +10,8 @@ import type { Lab, LabOptions, LabStatus } from './types.ts';
 export type { Lab, LabMember, LabOptions, LabStatus } from './types.ts';
 
 /**
- * Labs for tests and scripts. The module runs the `kubelab` command, which finds the Node version that it needs. The module itself has to
- * work with the Node version of the importing process, from 18 on.
+ * Labs for tests and scripts. This module has to load in the importing process, on Node 18 or newer, while the operations on a lab need
+ * Node 24. It therefore runs the `kubelab` command, which finds the right Node.
  */
 const COMMAND = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
 
@@ -26,7 +26,7 @@ const RECORD_MS = 300_000;
 /** The process needs only one listener for all its labs. */
 let watchesExit = false;
 
-/** Brings a lab up and resolves when it can be used: nodes are Ready and DNS answers. */
+/** Starts a lab, and resolves when its nodes are Ready and DNS responds. */
 export async function createLab(options: LabOptions = {}): Promise<Lab> {
   const name = options.name ?? `test-${randomBytes(4).toString('hex')}`;
   const home = options.home ?? (await mkdtemp(join(tmpdir(), 'kubelab-')));
@@ -38,7 +38,7 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
   const down = async (): Promise<void> => {
     if (isEnding) return;
     isEnding = true;
-    // A recording that fails must neither keep the lab nor hide why a test has failed.
+    // A failed recording must not prevent the cleanup or hide why a test failed.
     if (entry.record !== undefined)
       await kubelab('record', entry.record).catch((error: Error) => process.emitWarning(error.message));
     running.delete(name);
@@ -145,7 +145,7 @@ function endWithProcess(): void {
   watchesExit = true;
   process.on('exit', () => {
     for (const [name, { env, record }] of running) {
-      // The process waits for the file, because whatever collects the results of a test run comes right after it.
+      // This blocks, because CI collects the file as soon as the process exits.
       if (record !== undefined)
         spawnSync(COMMAND, ['record', record, '--name', name], {
           env: { ...process.env, ...env },

@@ -2,13 +2,13 @@
 export interface LabOptions {
   /** The default is a new unique name. */
   readonly name?: string;
-  /** The default is `docker` where an engine answers, otherwise `netns`, otherwise `hollow` (no containers). */
+  /** The default is `docker` if a container engine is running, otherwise `netns`, otherwise `hollow` (no containers). */
   readonly driver?: 'docker' | 'netns' | 'hollow';
   /** Runs the members in one process. The default driver is then `hollow`. */
   readonly light?: boolean;
   /** The default is 1. */
   readonly nodes?: number;
-  /** The number of store members. The default is 1. */
+  /** The number of etcd members. The default is 1. */
   readonly etcd?: number;
   /** The default is 1. */
   readonly apiservers?: number;
@@ -22,7 +22,7 @@ export interface LabOptions {
   readonly images?: readonly string[];
   /** The folder that holds the lab. The default is a new one, which is removed with the lab. */
   readonly home?: string;
-  /** A file, such as `run.html`, into which the lab is recorded when it ends, also when it ends with the process. */
+  /** A file, such as `run.html`, that receives a recording of the lab when it is removed or the process exits. */
   readonly record?: string;
   /** Called with each line that kubelab prints while the lab starts. */
   readonly onOutput?: (line: string) => void;
@@ -39,22 +39,22 @@ export interface Lab extends AsyncDisposable {
   kubelab(...words: readonly string[]): Promise<string>;
   /** Loads images into all nodes. */
   load(...images: readonly string[]): Promise<void>;
-  /** Ends a member immediately, as a crash would. The pods of a node die with it. */
+  /** Kills a node or component to simulate a crash. Killing a node also kills its pods. */
   kill(member: string): Promise<void>;
   stop(member: string): Promise<void>;
   start(member: string): Promise<void>;
-  /** Freezes a member: it keeps its connections open but does not answer. */
+  /** Freezes a node or component: its connections stay open, but it does not respond. */
   pause(member: string): Promise<void>;
   resume(member: string): Promise<void>;
-  /** Keeps the objects, the files of claims and the list of nodes. It replaces a save of the same name. */
+  /** Saves the objects, the volume data and the list of nodes. Replaces a save of the same name. */
   save(name?: string): Promise<void>;
   /**
-   * Goes back to a save, and resolves when its pods are Ready again. Without a name that is the last `save()` without one, or else the lab
-   * as it was when first ready. With `restartPods`, unchanged pods are recreated too. It saves no undo.
+   * Restores a save, and resolves when its pods are Ready. The default is the last unnamed `save()`, or else the lab's initial state. With
+   * `restartPods`, unchanged pods are recreated too. The reset cannot be undone.
    */
   reset(name?: string, options?: { readonly restartPods?: boolean }): Promise<void>;
   status(): Promise<LabStatus>;
-  /** Stops the lab and removes everything of it. */
+  /** Stops the lab and deletes all its data. */
   down(): Promise<void>;
 }
 
@@ -71,5 +71,5 @@ export interface LabMember {
   readonly role?: 'leader' | 'follower' | 'learner';
 }
 
-/** Brings a lab up and resolves when it can be used: nodes are Ready and DNS answers. */
+/** Starts a lab, and resolves when its nodes are Ready and DNS responds. */
 export declare function createLab(options?: LabOptions): Promise<Lab>;

@@ -1,3 +1,3 @@
 #!/bin/sh
-# The commands of nodes' containers name this path, because images of earlier versions have the script here.
+# Node containers start through this path, because images from earlier versions have the script here.
 exec sh "$(dirname "$0")/../../../node/src/reap.sh" "$@"

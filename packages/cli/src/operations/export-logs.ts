@@ -24,7 +24,7 @@ export async function exportLogs(lab: OpenLab, folder: string): Promise<string[]
   requireNothingLost(folder);
   await mkdir(folder, { recursive: true });
   const problems: string[] = [];
-  // Logs are most needed of a lab that is half dead, so a failed part is reported and the others are still written.
+  // Logs matter most when a lab is partly broken, so a failure is recorded and the export continues.
   const attempt = async (what: string, task: () => Promise<unknown>) => {
     await task().catch((error: unknown) => problems.push(`${what}: ${errorMessage(error)}`));
   };
@@ -39,7 +39,7 @@ export async function exportLogs(lab: OpenLab, folder: string): Promise<string[]
   return problems;
 }
 
-/** An earlier export is written over, and is known by the log of its API server. Other files of these names are the user's. */
+/** Refuses to overwrite the user's files. An earlier export, which is recognized by its API server log, may be overwritten. */
 function requireNothingLost(folder: string): void {
   const isThere = (name: string) => existsSync(join(folder, name));
   if (isThere('members/apiserver-1.log')) return;
@@ -68,11 +68,11 @@ async function writePodLogs(
   folder: string,
   attempt: (what: string, task: () => Promise<unknown>) => Promise<void>,
 ): Promise<void> {
-  // The logs of members are written by themselves.
+  // Pods that represent members are skipped, because their logs are already in `members/`.
   const others = `fieldSelector=${encodeURIComponent(`spec.schedulerName!=${MEMBERS_SCHEDULER}`)}`;
   const { items } = JSON.parse(await readApiText(lab, `/api/v1/pods?${others}`)) as { items: Pod[] };
   for (const { metadata, spec } of items) {
-    // It waits to be scheduled.
+    // An unscheduled pod has no logs.
     if (spec.nodeName === undefined) continue;
     const { namespace = '', name } = metadata;
     for (const container of [...(spec.initContainers ?? []), ...spec.containers]) {

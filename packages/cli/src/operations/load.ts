@@ -42,7 +42,7 @@ export async function loadImages(
   const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
   if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
     archive = await readArchive(path, scratch.path, asked);
-  // Every node can fetch what is in the store.
+  // Every node can pull from the lab's image store, so it is only used when all nodes should get the image.
   if (nodes === undefined) await new ImageStore(lab.folder.images).add(archive);
   await loadIntoNodes(lab, archive.path, nodes, report);
   await flushLab(lab);
@@ -72,7 +72,7 @@ async function loadIntoNodes(
   if (stopped !== undefined) throw new Error(`${stopped.name} is not running`);
   const { hasContainers, runtime } = describeLab(lab.plan);
   if (!hasContainers) return;
-  // The archive is deleted afterwards, so that every node has to be done with it, also if another one fails.
+  // The archive is deleted afterwards, so wait for every node even if one fails.
   const taken = await Promise.allSettled(
     running.map(async (node) => {
       const [command = '', ...args] =
@@ -82,9 +82,9 @@ async function loadIntoNodes(
       const child = spawn(command, args, { stdio: ['pipe', 'ignore', 'pipe'] });
       createInterface({ input: child.stderr }).on('line', report.warn);
       const ended = new Promise<number>((resolve) => child.once('close', (code) => resolve(code ?? 1)));
-      // The program at the other end reports its error itself. Here only the pipe breaks.
+      // If the child fails, the pipe breaks. Its own error message is more useful than EPIPE.
       await pipeline(createReadStream(archive), child.stdin).catch(() => undefined);
-      // A node that waits for its Node object has no engine yet.
+      // A node that is still waiting for its Node object has not started its container runtime.
       if ((await ended) !== 0 && registersItself(node.node?.kubeletExtraArgs))
         throw new Error(`${node.name} could not load the image`);
     }),

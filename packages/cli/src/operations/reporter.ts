@@ -1,4 +1,4 @@
-/** How an operation on a lab reports progress. Operations never print: their caller decides what is shown, and where. */
+/** How an operation on a lab reports progress. OPS-1: operations never print, so their caller decides what is shown and where. */
 import type { LabPlan } from '@kubelab/lab/plan';
 
 export interface Reporter {

@@ -65,7 +65,7 @@ export async function bringUp(
 ): Promise<StartedLab> {
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
-  // The claims of a machine are lost when it restarts.
+  // Port and subnet claims are stored in /tmp, so they may not survive a reboot.
   if (describeLab(state.plan).managesMembers) await writeClaim(claimOf(lab.folder.path, state.plan));
   const startMs = performance.now();
   const withoutPlugin = await (describeLab(open.plan).hasControlPlane
@@ -188,7 +188,7 @@ export async function renewCertificates(
   return isRenewed;
 }
 
-/** A killed process holds its ports until its last thread has ended. */
+/** Waits briefly for the port, because a killed process holds it until its last thread has exited. */
 async function becomesFree(port: number): Promise<boolean> {
   for (let tries = 0; tries < 10; tries++) {
     if (await canListen(port)) return true;
@@ -197,10 +197,10 @@ async function becomesFree(port: number): Promise<boolean> {
   return false;
 }
 
-/** The kubeconfig names a port, and another program on it would receive the lab's requests. */
+/** Fails if another program uses one of the lab's ports, because it would receive the lab's requests. */
 async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberStatus>): Promise<void> {
   for (const member of lab.plan.members) {
-    // A lab works without its page, and the dashboard keeps trying by itself.
+    // A lab works without its dashboard, which keeps retrying its port.
     if (member.kind === 'dashboard') continue;
     const state = states.get(member.name)?.state ?? 'down';
     for (const port of state === 'down' ? neededPorts(member) : []) {

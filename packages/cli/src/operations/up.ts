@@ -89,7 +89,7 @@ async function resolveRequest(
   const wanted = { ...requestOf(name, settings, config, current), kindCluster };
   requireRoom(wanted);
   const proxy = proxyChoice(settings, current);
-  if (current !== undefined) requireCapability(current, 'hasControlPlane', 'another --name');
+  if (current !== undefined) requireCapability(current, 'hasControlPlane', 'choose another --name');
   for (const notice of config.notices) report.info(notice);
   for (const warning of featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []))
     report.info(`warning: ${warning}`);

@@ -1,4 +1,4 @@
-/** Collects a recording. A lab may be half dead, so each part that cannot be read is named, and the others are kept. */
+/** Collects a recording. The lab may be partly broken, so anything that cannot be read is listed as missing. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, type Pod } from '@kubelab/api';
@@ -27,7 +27,7 @@ const NO_HISTORY: History = { first: 1, last: 1, kinds: [], versions: [] };
 const NO_TRACES: Recording['traces'] = { steps: [], missing: [], cursor: '' };
 /** The scheduler keeps no more tables than this. */
 const TABLES_MAX = 1000;
-/** This many tables of 100 nodes fit into the ConfigMap through which they come. */
+/** The tables arrive in a ConfigMap, which has room for this many at 100 nodes each. */
 const TABLES_AT_ONCE = 25;
 const ANSWER_MS = 30_000;
 
@@ -45,7 +45,7 @@ export async function gatherRecording(
       return otherwise;
     });
 
-  // 1. The members. Those that do not run are not asked, so that nothing waits for them.
+  // 1. The members. Stopped ones are not queried, to avoid waiting for timeouts.
   const states = await attempt<ReadonlyMap<string, MemberStatus>>("The members' states", new Map(), () =>
     lab.driver.status(lab),
   );
@@ -59,7 +59,7 @@ export async function gatherRecording(
     noApi === undefined ? task() : Promise.reject(new Error(noApi));
   const options = { tell, read: (path: string) => withApi(() => readApiText(lab, path)) };
 
-  // 2. The objects, before the questions to the scheduler add writes of their own.
+  // 2. The objects. They are read first, because querying the scheduler writes to the cluster.
   const secrets: (object | undefined)[] = [];
   const history = await attempt('All objects', NO_HISTORY, async () => {
     using store = await openStore(lab, isUp);
@@ -73,7 +73,7 @@ export async function gatherRecording(
     return [...new Map(own.map((version) => [idOf(version), version])).values()];
   };
 
-  // 3. What only running members know. An API server has its traces without the store.
+  // 3. Data that only running members have. API servers keep their traces in memory, so etcd is not needed.
   const traces = await attempt('The traces', NO_TRACES, async () => {
     if (countUp('apiserver') === 0) throw new Error('no API server can be reached');
     return await inTime(readTraces(lab));
@@ -100,7 +100,7 @@ export async function gatherRecording(
     : [];
   if (!hasLogs) tell('All logs were left out on request.');
 
-  // 4. Everything is cleaned. The logs are newer than the history, so they may quote Secrets that were written since.
+  // 4. Redaction. The logs are newer than the history, so they may contain Secrets that were written since.
   const latest = noApi === undefined ? await presentSecrets(lab).catch(() => [undefined]) : [];
   if (history === NO_HISTORY) secrets.push(undefined);
   const raw: Recording = {
@@ -150,7 +150,7 @@ async function presentSecrets(lab: OpenLab): Promise<object[]> {
   return items.map((item) => ({ ...item, ...SECRET_TYPE }));
 }
 
-/** Undefined if the API answers. It is only asked if the members' states let it. */
+/** The reason why the API is unavailable, or undefined if it responds. No request is sent if the members' states already rule it out. */
 async function whyNoApi(lab: OpenLab, countUp: (kind: MemberKind) => number): Promise<string | undefined> {
   if (countUp('apiserver') === 0) return 'no API server can be reached';
   if (countUp('lb') === 0) return 'the API load balancer cannot be reached';
@@ -173,7 +173,7 @@ interface RaftView {
 async function raftViews(lab: OpenLab, members: readonly MemberPlan[]): Promise<Record<string, RaftView>> {
   const reader = new StoreReader(() => storeOfFolder(lab));
   const ask = (name: string) => reader.log(name, 0) as Promise<RaftView>;
-  // The reader is made for a page that asks again, and gives up soon.
+  // The reader has a short timeout because it is built for the dashboard, so it gets a second attempt.
   const asked = members.map(async ({ name }) => [name, await ask(name).catch(() => ask(name))] as const);
   return Object.fromEntries(
     (await Promise.allSettled(asked)).flatMap((answer) =>

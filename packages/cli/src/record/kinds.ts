@@ -1,4 +1,4 @@
-/** The kinds in a recording, and their tables, which no server is there to make. Pure. */
+/** The kinds in a recording and their table columns, which are computed here because a recording has no API server. Pure. */
 import type { CustomResourceDefinition, KubeObject } from '@kubelab/api';
 import {
   ageOf,
@@ -6,8 +6,8 @@ import {
   everyResource,
   findResource,
   humanDuration,
-  type TablePrinter,
   tableOf,
+  type TablePrinter,
 } from '@kubelab/api/server';
 import { printerOf } from '@kubelab/apiserver/columns';
 import type { Cell, RecordedKind } from '@kubelab/inspect/recording';
@@ -19,7 +19,7 @@ const STORED = everyResource
   .filter(({ isStored, group }) => isStored && group !== 'events.k8s.io')
   .sort((a, b) => compareVersions(a.version, b.version));
 
-/** The resource and the object that a key of the store names. Undefined for keys that the API servers keep for themselves. */
+/** The resource and object name in an etcd key. Undefined for the API servers' internal keys. */
 export function placeOf(
   storeKey: string,
 ): { readonly group: string; readonly resource: string; readonly key: string } | undefined {
@@ -60,10 +60,10 @@ export function describeKind(
   return { kind: { group, version, resource, kind, isNamespaced, columns: printer.columns }, printer };
 }
 
-/** What a printer writes in the place of an age when the present time is not a number. */
+/** The placeholder that a printer produces for an age if the current time is NaN. */
 const SOME_AGE = humanDuration(Number.NaN);
 
-/** The object's row at the time of its write. Each age in it is replaced by the object's time that gives that age. */
+/** The object's table row at the time of its write. Each age is replaced by the timestamp that it was computed from. */
 export function cellsOf(printer: Printer, object: KubeObject, nowMs: number): Cell[] {
   try {
     const timeless = printer.cells(object, Number.NaN);
@@ -75,7 +75,7 @@ export function cellsOf(printer: Printer, object: KubeObject, nowMs: number): Ce
       return since === undefined ? cell : [before, since, after];
     });
   } catch {
-    // Anything can be written into the store with etcdctl.
+    // The value may be malformed, because etcdctl can write anything.
     return [object.metadata.name];
   }
 }

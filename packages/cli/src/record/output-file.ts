@@ -8,7 +8,7 @@ import { invalidValue } from '../core/flag-values.ts';
 
 const BYTES_MIN = 500_000;
 const BYTES_MAX = 200_000_000;
-/** What people type who expect a recorder that has to be switched on and off. */
+/** Subcommands that users try when they assume that recording has to be turned on and off. */
 const SUBCOMMANDS = /^(?:start|stop|begin|end|on|off|status|pause|resume)$/i;
 
 /** Takes a Kubernetes quantity (`2M`, `2Mi`), and the usual ways to write a file size (`2MB`, `2 MiB`, `500kb`). */

@@ -21,7 +21,7 @@ function stored(modRevision: number, key: string, value: Uint8Array | string): K
   };
 }
 
-test("upstream's protobuf is read, and what cannot be read is named without its content", async () => {
+test('protobuf values are decoded, and unreadable values are reported without their content', async () => {
   const missing: string[] = [];
   const store = {
     first: 5,

@@ -1,4 +1,4 @@
-/** Turns the store's keys and values into the history of a recording. */
+/** Converts the keys and values in etcd into the history of a recording. */
 import type { CustomResourceDefinition, KubeObject, Lease } from '@kubelab/api';
 import { inOwnForm } from '@kubelab/apiserver/upstream-values';
 import { errorMessage } from '@kubelab/component-base';
@@ -15,7 +15,7 @@ import { textOf } from '@kubelab/rpc/etcd';
 import { cellsOf, describeKind, placeOf } from './kinds.ts';
 import type { KeyValue, StoreSource } from './store-source.ts';
 
-/** Reading more would take minutes. */
+/** The maximum number of revisions to read. More would take minutes. */
 const REVISIONS_MAX = 200_000;
 /** Encrypted values are read from the API one by one, for this long. */
 const DECRYPTING_MS = 60_000;
@@ -51,7 +51,7 @@ export async function readHistory(
   try {
     for await (const kv of store.writesAfter(first)) {
       if (kv.modRevision > last) break;
-      // The revision before this one is whole.
+      // All writes of the previous revision have been read.
       history.last = kv.modRevision - 1;
       if (characters > UNPACKED_CHARACTERS_MAX) dropOlderHalf();
       await add(kv, kv.modRevision);
@@ -104,7 +104,7 @@ export async function readHistory(
       if (isSecret) onSecret?.(object);
     } catch (error) {
       if (isSecret) onSecret?.(undefined);
-      // The message of a parser quotes the value.
+      // A parser's error message would quote the value, which may be secret.
       const reason =
         error instanceof SyntaxError || error instanceof TypeError
           ? 'they are not valid objects'
@@ -114,7 +114,7 @@ export async function readHistory(
     }
   }
 
-  /** Only the API servers have the keys, which may be with a KMS. */
+  /** Reads an encrypted object through the API, because only the API servers can decrypt it. */
   async function decrypted(
     group: string,
     version = 'v1',
@@ -139,7 +139,7 @@ export async function readHistory(
   }
 }
 
-/** JSON, also of upstream's protobuf. Undefined for an encrypted value. */
+/** The value as JSON, converted from protobuf if necessary. Undefined if it is encrypted. */
 function plainTextOf({ value, modRevision }: KeyValue): string | undefined {
   if (textOf(value.subarray(0, 8)) === 'k8s:enc:') return undefined;
   return textOf(inOwnForm({ key: '', value, modRevision }).value);
@@ -176,10 +176,10 @@ export function finishHistory(
   return { ...history, kinds, versions };
 }
 
-/** A time that is further ahead is taken for a user's invention. */
+/** Timestamps further in the future than this are assumed to be set by users, and are ignored. */
 const CLOCKS_DIFFER_MS = 60_000;
 
-/** The store keeps no times. No write is earlier than the times that the API server and the kubelets put into its object. */
+/** etcd does not store write times. The timestamps in an object give a lower bound. */
 function timesOfWrite(object: KubeObject | undefined): number[] {
   const { creationTimestamp, managedFields = [], namespace } = object?.metadata ?? {};
   const renewed = namespace === 'kube-node-lease' ? (object as Lease).spec?.renewTime : undefined;

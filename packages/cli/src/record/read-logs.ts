@@ -14,7 +14,7 @@ export interface LogOptions {
   readonly tell: (missing: string) => void;
 }
 
-/** Each log has the smaller of these: this size, and its share of the size of all logs of members, or of pods. */
+/** Each log is limited to this size, and to an equal share of the total for all member logs or all pod logs. */
 const LOG_CHARACTERS_MAX = 1_000_000;
 const ALL_CHARACTERS_MAX = 50_000_000;
 const LINES_MAX = 10_000;
@@ -37,7 +37,7 @@ export async function memberLogs(lab: OpenLab, { tell }: LogOptions): Promise<Re
   const logs = new Map<string, string>();
   await eachOf(commands, async ({ name, words }) => {
     const { text, isOk } = await outputOf(words, lengthMax);
-    // The dashboard logs its address, whose key would let a reader into the lab.
+    // The dashboard logs its URL, whose access key would give a reader access to the lab.
     if (isOk) logs.set(name, text.replaceAll(/(?<=\/\?key=)[\w.%-]+/g, LEFT_OUT));
     else tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'reading it timed out'}`);
   });
@@ -47,7 +47,7 @@ export async function memberLogs(lab: OpenLab, { tell }: LogOptions): Promise<Re
   return cut(found, lengthMax, tell);
 }
 
-/** Keeps little more than the end of the output, because a log may have any size. */
+/** Runs a command and keeps only the tail of its output, because a log can be of any size. */
 function outputOf(
   [command = '', ...args]: readonly string[],
   lengthMax: number,
@@ -84,7 +84,7 @@ export async function podLogs(
 
   await eachOf(nodes, async ({ name: node, isUp, keepsLogs }) => {
     let silence = isUp ? undefined : 'their nodes are down or cut off';
-    /** A node that has not answered once is not waited for again. */
+    /** After one timeout, a node is not queried again. */
     const ask = async (path: string) => {
       if (performance.now() > untilMs) silence ??= 'reading them takes too long';
       if (silence !== undefined) throw new Error(silence);
@@ -125,7 +125,7 @@ export async function podLogs(
   });
   for (const [why, names] of unread)
     tell(`The logs of ${someOf(names, NAMES_MAX)} are missing, because ${why}.`);
-  // Each run begins with its time. A container that waits for its restart gives its last run twice.
+  // Runs start with a timestamp, so sorting puts them in order. A container that is waiting to restart returns its last run twice.
   const logs = [...runs].map(([name, texts]) => ({ name, text: [...new Set(texts)].sort().join('') }));
   const long = [...runs].flatMap(([name, texts]) =>
     texts.some((text) => text.split('\n').length > LINES_MAX) ? [name] : [],

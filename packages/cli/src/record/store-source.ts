@@ -1,4 +1,4 @@
-/** Reads all that the store still has: from a member that runs, with or without a quorum, or else from a member's files. */
+/** Reads the history that etcd still has. It uses a running member, with or without a quorum, or else a member's files. */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ export interface StoreSource extends Disposable {
 const STATUS_MS = 5000;
 const READ_MS = 120_000;
 const PAGE_KEYS = 500;
-/** A zero byte in base64 is the first key and, as the end of a range, means all following keys. */
+/** etcd's range for all keys: a zero byte, in base64, as both the start and the end. */
 const ALL_KEYS = { key: 'AA==', range_end: 'AA==' };
 
 interface Watched {
@@ -95,7 +95,7 @@ async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<Store
       for await (const { events = [], canceled, fragment } of watchFrom(store, url, revision + 1)) {
         if (canceled) throw new Error('etcd was compacted while it was being read');
         for (const { kv } of events) yield decoded(kv);
-        // Each revision has a write of some key, which is why all keys are watched.
+        // Every revision writes some key, so a watch on all keys is certain to reach `last`.
         if (!fragment && Number(events.at(-1)?.kv.mod_revision) >= last) return;
       }
       throw new Error('the watch has ended');

@@ -59,10 +59,10 @@ interface Role {
   readonly index?: number;
 }
 
-/** An election that a majority takes part in has ended after this time. */
+/** With a majority available, an election finishes within this time. */
 const ELECTION_MS = 2000;
 
-/** Asks the driver, each store member and the API. Those that do not answer are left out. */
+/** Queries the driver, each etcd member and the API. Those that do not respond are left out. */
 export async function gatherView(lab: OpenLab): Promise<LabView> {
   const asked = storeRoles(lab);
   const [states, stores, api] = await Promise.all([lab.driver.status(lab), asked, readApi(lab, asked)]);
@@ -129,11 +129,11 @@ async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>)
   }
 }
 
-/** Without a leader the API cannot answer, and it would take ten seconds to say so. */
+/** Fails early if etcd has no leader, because API requests would take ten seconds to time out. */
 async function failWithoutLeader(stores: Promise<ReadonlyMap<string, Role>>): Promise<void> {
   await delay(ELECTION_MS, undefined, { ref: false });
   const roles = [...(await stores).values()];
-  // A store that was not reached may have a leader all the same.
+  // If no member could be reached, there may still be a leader.
   if (roles.length === 0 || roles.some(({ role }) => role === 'leader')) return;
   throw new Error('etcd has no leader');
 }

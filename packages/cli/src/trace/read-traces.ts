@@ -2,12 +2,12 @@ import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
 import type { TraceData } from '@kubelab/inspect/trace';
 import { type DriverLab, loggedResets } from '@kubelab/lab';
 import { adminClient } from '../cluster/clients.ts';
-import { pageAddress } from '../cluster/page-address.ts';
+import { dashboardUrl } from '../cluster/dashboard-url.ts';
 
 const ENTER_MS = 5000;
 const ANSWER_MS = 20_000;
 
-/** The steps of a lab. The dashboard gathers them, because on some drivers only members reach each API server. */
+/** Reads the lab's traces. The dashboard collects them, because with some drivers the host cannot reach each API server. */
 export async function readTraces(lab: DriverLab): Promise<TraceData> {
   const nothing = {
     steps: [],
@@ -21,7 +21,7 @@ export async function readTraces(lab: DriverLab): Promise<TraceData> {
 }
 
 async function fromDashboard(lab: DriverLab): Promise<TraceData> {
-  const address = (await pageAddress(lab)) ?? '';
+  const address = (await dashboardUrl(lab)) ?? '';
   const entered = await fetch(address, { signal: AbortSignal.timeout(ENTER_MS) });
   await entered.arrayBuffer();
   const cookie = entered.headers.getSetCookie()[0]?.split(';')[0] ?? '';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { onlyPrograms } from '@kubelab/lab/testing';
 import { installPackages, packagesFor } from './apt.ts';
 
-test('the engine’s client is installed by its own package where there is one', () => {
+test('docker-cli is installed if the distribution has that package', () => {
   assert.ok(packagesFor('Package: docker-cli').includes('docker-cli'));
   assert.ok(!packagesFor(undefined).includes('docker-cli'));
   assert.ok(packagesFor(undefined).includes('docker.io'));
@@ -18,13 +18,13 @@ async function output(isTTY: boolean): Promise<string> {
   return text;
 }
 
-test('an installation is one line with its progress', async (t) => {
+test('an installation shows its progress on one line', async (t) => {
   onlyPrograms(t, { 'apt-get': APT });
   assert.match(await output(false), /^Installing docker\.io [\w ]+\.{20} done\n$/);
   assert.match(await output(true), /^[^\n]* 30%\r[^\n]* 75%\r[^\n]* 100% done\n$/);
 });
 
-test('what apt says is shown when it fails', async (t) => {
+test('the output of apt is shown if it fails', async (t) => {
   onlyPrograms(t, { 'apt-get': `${APT}\necho 'E: Could not get lock' >&2; exit 100` });
   assert.match(await output(false), / failed\n.*E: Could not get lock\n.*Continuing without/s);
 });

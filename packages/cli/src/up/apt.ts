@@ -5,13 +5,13 @@ import type { Readable } from 'node:stream';
 import { tryRun } from '@kubelab/lab/processes';
 import type { Output, Reporter } from '../operations/reporter.ts';
 
-/** Packages of Debian and Ubuntu that a node in namespaces needs. */
+/** The Debian and Ubuntu packages that the netns driver needs. */
 const PACKAGES = ['docker.io', 'nftables', 'iptables', 'iproute2', 'procps', 'conntrack'];
 const OUTPUT_CHARS_MAX = 20_000;
-/** Where a line cannot be written anew, it grows by a dot for each such part of the work. */
+/** Without a terminal, one dot is printed for each step of this many percent. */
 const DOT_PERCENT = 5;
 
-/** From Debian 13 on, the engine's client is a package of its own, which the engine's package only recommends. */
+/** Since Debian 13, the Docker client is a separate package that docker.io only recommends. */
 export function packagesFor(clientPackage: string | undefined): readonly string[] {
   return clientPackage === undefined ? PACKAGES : [...PACKAGES, 'docker-cli'];
 }
@@ -31,7 +31,7 @@ export async function offerPackages(
   await installPackages(report.out, others);
 }
 
-/** Installs the packages of nodes, or these others, and shows one line of progress. What apt itself says is shown only if it fails. */
+/** Installs the node packages, or `others`, with one line of progress. The output of apt is only shown on failure. */
 export async function installPackages(out: Output, others?: readonly string[]): Promise<void> {
   const title = `Installing ${(others ?? PACKAGES).join(' ')} `;
   let shown = 0;
@@ -42,10 +42,10 @@ export async function installPackages(out: Output, others?: readonly string[]): 
     shown = percent;
   };
   out.write(title);
-  // Old lists may be good enough, so a failed update only counts if the installation fails too.
+  // Stale package lists may still work, so a failed update is only reported if the installation fails too.
   const update = await apt(['update'], (_, share) => show(Math.floor(10 * share)));
   const packages = others ?? packagesFor(await tryRun(['apt-cache', 'show', 'docker-cli']));
-  // apt must not make room by removing another engine's packages.
+  // --no-remove keeps apt from uninstalling a conflicting container engine.
   const words = ['install', '-y', '--no-install-recommends', '--no-remove', ...packages];
   const install = await apt(words, (phase, share) =>
     show(Math.floor(phase === 'dlstatus' ? 10 + 40 * share : 50 + 50 * share)),
@@ -58,10 +58,10 @@ export async function installPackages(out: Output, others?: readonly string[]): 
     );
 }
 
-/** Runs apt-get, which reports its progress on a third channel in lines such as `pmstatus:runc:62.5:Configuring runc`. */
+/** Runs apt-get, which writes progress lines such as `pmstatus:runc:62.5:Configuring runc` to file descriptor 3. */
 async function apt(words: readonly string[], progress: (phase: string, share: number) => void) {
   const child = spawn('apt-get', ['-q', '-o', 'APT::Status-Fd=3', ...words], {
-    // The engine's own service is not started, because nodes have engines of their own.
+    // RUNLEVEL=1 keeps the Docker service from starting, because each node runs its own engine.
     env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
   });

@@ -19,7 +19,7 @@ function listener() {
 }
 
 for (const name of ['remapped', 'podmanScript', 'podman3', 'remote'] as const) {
-  test(`an engine that cannot run nodes is refused with the ways out, unless it is to be tried: ${name}`, async (t) => {
+  test(`an unsupported engine is rejected with alternatives, unless KUBELAB_ANY_ENGINE is set: ${name}`, async (t) => {
     onlyPrograms(t, { docker: dockerScript(ENGINES[name]) });
     const ways = /does not work on this machine: the .*engine.*\nTo fix that, .*\n.*--driver hollow/;
     await assert.rejects(chooseDriver(listener()), ways);
@@ -39,7 +39,7 @@ test('rootful podman is used through the Docker CLI', {
   assert.match(heard.said(), /a podman engine is running/);
 });
 
-test("a user without access to the system's Docker gets their rootless engine, or learns what it lacks", {
+test("a user without access to the system's Docker gets their rootless engine, or an error that says what it lacks", {
   skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
   const system = dockerScript({ client: 'Docker', endpoint: 'unix:///var/run/docker.sock' });
@@ -62,18 +62,18 @@ test('an engine that is starting is waited for', async (t) => {
   assert.equal(await chooseDriver(listener()), 'docker');
 });
 
-test("a lab that exists waits for its engine too, and starts by the engine's clock", async (t) => {
+test("an existing lab also waits for its engine, and uses the engine's clock", async (t) => {
   const said = answers({ SystemTime: '2026-03-01T10:00:00.257437376+01:00' });
   onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(said)}` });
   assert.equal(await new DockerDriver().wake(SILENT.info), Date.UTC(2026, 2, 1, 9, 0, 0, 257));
 });
 
-test('the wait for an engine that hangs has an end', async (t) => {
+test('waiting for a hung engine times out', async (t) => {
   onlyPrograms(t, { docker: `[ "$1" = version ] && exec sleep 30\n${dockerScript(ENGINES.rootful)}` });
   assert.equal((await findEngine(100)).state, 'waking');
 });
 
-test('hollow nodes raise an alarm, unless they were asked for', async (t) => {
+test('falling back to hollow nodes prints a warning, but requesting them does not', async (t) => {
   onlyPrograms(t, {});
   const fallen = listener();
   assert.equal(await chooseDriver(fallen), 'hollow');

@@ -23,8 +23,8 @@ export interface Choice {
 }
 
 /**
- * Chooses `docker` if an engine answers, otherwise `netns`, otherwise `hollow`. It prints the choice with its reason, and installs missing
- * tools if that is allowed. An engine that cannot run nodes is refused, because whoever has one expects real nodes.
+ * Chooses `docker` if an engine responds, otherwise `netns`, otherwise `hollow`. Reports the reason, and installs missing tools if allowed.
+ * An engine that cannot run nodes is an error rather than a reason to fall back, because its user expects real nodes.
  */
 export async function chooseDriver(choice: Choice): Promise<DriverName> {
   const tell = choice.report.info;
@@ -58,7 +58,7 @@ export async function usableDriver(wanted: DriverName | undefined, choice: Choic
   return wanted;
 }
 
-/** Checks that a requested driver works on this machine before anything of the lab is saved. Otherwise throws an error with the reason. */
+/** Throws an error with the reason if the driver does not work on this machine. Call it before writing any of the lab's files. */
 export async function requireDriver(driver: DriverName, choice: Choice): Promise<void> {
   if (driver === 'docker') {
     const obstacle = obstacleOf(await discoverEngine(WAKING_MS, choice.report.info));

@@ -56,7 +56,7 @@ function command(plan: LabPlan, name: string): string[] {
   return memberCommand(plan, member, { config: '/config', data: '/data' });
 }
 
-test('a lab without these flags is stored as it always was', async () => {
+test('a lab without these flags has no extra fields in its plan', async () => {
   assert.equal(JSON.stringify(await up([])), JSON.stringify(planLab(SMALL_LAB, allocate)));
 });
 
@@ -89,7 +89,7 @@ test("kubelab's members speak HTTPS to upstream's API server, and the controller
   assert.ok(command(plan, 'controller-manager-1').includes('--use-service-account-credentials=true'));
 });
 
-test("the add-ons come and go with upstream's controller manager, and a lab keeps its choice", async () => {
+test("the add-ons run only with upstream's controller manager, and a lab remembers its components", async () => {
   const swapped = await up(['--upstream=controller-manager', FROM], { current: await up([]) });
   assert.ok(command(swapped, 'addons-1').includes('--cluster-dns-ip=10.96.0.10'));
   assert.deepEqual(await up([], { current: swapped }), swapped);
@@ -98,7 +98,7 @@ test("the add-ons come and go with upstream's controller manager, and a lab keep
   assert.equal(relocatePlan(swapped, 'restored', allocate).upstream, undefined);
 });
 
-test("a flag takes precedence over the file and over the lab's value, until none takes it away", async () => {
+test('a flag overrides the file and the lab\'s value, and "none" clears it', async () => {
   const file =
     'upstream: [scheduler]\nupstreamDir: .\napiserverExtraArgs: {event-ttl: 5m, etcd-compaction-interval: 9m}';
   const plan = await up(['--apiserver-arg=event-ttl=7m'], { file });
@@ -110,7 +110,7 @@ test("a flag takes precedence over the file and over the lab's value, until none
   ]);
 });
 
-test('what cannot work is refused with its reason', async () => {
+test('invalid combinations are rejected with a reason', async () => {
   const current = await up([]);
   const cases: [readonly string[], Given, RegExp][] = [
     [['--upstream=kubelet'], {}, /invalid argument "kubelet"/],

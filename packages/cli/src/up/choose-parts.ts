@@ -65,8 +65,8 @@ type Wanted = Pick<LabRequest, 'driver' | 'light' | 'controlPlanePods' | 'ipFami
 const ANSWER_MS = 60_000;
 
 /**
- * The programs of a lab's control plane and their flags, from the flags of `up`, its file and the existing lab, in this order. Everything
- * that can be known beforehand is checked here, so that a wrong choice changes no lab. Throws usage errors.
+ * Chooses the control plane's programs and their flags. The flags of `up` take precedence over the file, and the file over the existing
+ * lab. Throws a usage error for every problem that can be detected before the lab is changed.
  */
 export async function chooseParts(
   flags: PartFlags,
@@ -108,7 +108,7 @@ export async function chooseParts(
   if (current !== undefined && argsChange && (wanted.driver === 'docker' || wanted.controlPlanePods === true))
     throw new UsageError(
       `the control plane of lab "${current.name}" runs in containers, whose flags cannot be changed`,
-      'another --name',
+      'choose another --name',
     );
   const versions: Partial<Record<Part, ProgramVersion>> = {};
   for (const part of PARTS) {
@@ -137,7 +137,7 @@ function requireProcesses(what: string, { driver, controlPlanePods }: Wanted): v
     );
 }
 
-/** The balancer reaches API servers by IPv4, and pods by the first family of the Services. */
+/** The load balancer connects to API servers over IPv4, while pods use the primary IP family of the Services. */
 function requireIpv4First({ ipFamily, network }: Wanted, current: LabPlan | undefined): void {
   const { serviceCidr } = current ?? labNetworks(ipFamily ?? 'ipv4', network);
   if (serviceCidr.split(',')[0]?.includes(':') === true)
@@ -158,7 +158,7 @@ function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore
     throw new UsageError(`lab "${current.name}" already has its own etcd`, hint);
 }
 
-/** A lab keeps the program that it has, unless a folder is named or the program is gone. */
+/** Keeps the lab's current binary, unless a folder is given or the binary no longer exists. */
 export async function programFor(
   part: Part,
   folder: string | undefined,
@@ -208,7 +208,7 @@ function storeOf(flags: PartFlags, config: LabConfig): OutsideStore | undefined 
   return { urls, ...files };
 }
 
-/** What is given for a part replaces what the lab had for it, so the word `none` takes all away. */
+/** New flags for a component replace its old ones. The value `none` clears them. */
 function argsOf(flags: PartFlags, config: LabConfig, had: PartArgs = {}): PartArgs {
   return Object.fromEntries(
     PARTS.flatMap((part) => {
@@ -229,14 +229,16 @@ const OWN_FLAGS: Readonly<Record<Part, () => Promise<FlagSpecs>>> = {
   'controller-manager': async () => (await import('@kubelab/controller-manager/flags')).flagSpecs,
 };
 
-/** Each program judges its own flags. Upstream's read them all before they answer `--version`, which also shows that they run here. */
+/**
+ * Validates a component's extra flags. Upstream binaries parse all flags before printing `--version`, which also proves that they run here.
+ */
 async function checkArgs(
   part: Part,
   program: string | undefined,
   args: PartArgs[Part],
 ): Promise<ProgramVersion | undefined> {
   const own = Object.keys(args ?? {}).find((name) => isSetByLab(part, name));
-  // UP-1: no flag moves a program to another address.
+  // UP-1: users cannot change the address that a component listens on.
   if (own !== undefined)
     throw new UsageError(`the ${part} flag --${own} is managed by kubelab and cannot be set`);
   const argv = withArgs([], args);
@@ -257,13 +259,13 @@ async function checkArgs(
   return undefined;
 }
 
-/** Running API servers keep a key each below this prefix, which expires soon after their end. */
+/** Each running API server keeps a key under this prefix, which expires soon after the server exits. */
 const API_SERVERS = {
   key: Buffer.from('/registry/masterleases/'),
   rangeEnd: Buffer.from('/registry/masterleases0'),
 };
 
-/** Throws a usage error if the store does not answer, or if it is the store of a cluster that runs, whose objects the lab would change. */
+/** Throws a usage error if etcd does not respond, or if a running cluster already uses it. */
 async function requireUnusedStore(store: OutsideStore): Promise<void> {
   const where = `etcd at ${store.urls.join(',')}`;
   const refuse = (error: unknown): never => {

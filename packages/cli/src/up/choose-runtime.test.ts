@@ -7,13 +7,13 @@ import { requestOf } from './request.ts';
 
 const nothing = () => undefined;
 
-test('new nodes in namespaces run containerd, those in containers Docker', async () => {
+test('the default runtime is containerd for netns nodes and Docker for docker nodes', async () => {
   const all = () => Promise.resolve([]);
   assert.equal(await chooseRuntime('netns', nothing, all), 'containerd');
   assert.equal(await chooseRuntime('docker', nothing, all), undefined);
 });
 
-test('without containerd’s client the nodes run Docker, and the reason is told', async () => {
+test('without ctr, nodes fall back to Docker and the reason is reported', async () => {
   const lines: string[] = [];
   const chosen = await chooseRuntime(
     'netns',
@@ -24,7 +24,7 @@ test('without containerd’s client the nodes run Docker, and the reason is told
   assert.match(lines.join(), /^Runtime: docker \(containerd needs ctr /);
 });
 
-test('a lab keeps the runtime that it was made with, and one without a record of it runs Docker', () => {
+test('a lab keeps its runtime, and a plan without one means Docker', () => {
   const ask = (runtime: string | undefined, current = old) =>
     requestOf('old', { runtime }, { notices: [] }, current);
   const old = testPlan({ name: 'old' });

@@ -1,12 +1,12 @@
 import type { DriverName, NodeRuntime } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 
-/** containerd itself, what it starts for each pod, and its client, which imports images. */
+/** containerd, its shim, and the client that imports images. */
 const CONTAINERD = ['containerd', 'containerd-shim-runc-v2', 'ctr'];
 
 /**
- * The runtime of a new lab's nodes if none was requested. Nodes in namespaces run containerd, which starts pods sooner and takes less
- * memory, and Docker where a part of containerd is missing. Undefined means the driver's own default.
+ * The default container runtime of a new lab. The netns driver prefers containerd, which starts pods faster and uses less memory, and falls
+ * back to Docker. Undefined means the driver's own default.
  */
 export async function chooseRuntime(
   driver: DriverName,

@@ -6,12 +6,12 @@ import { WrongDriverError } from './errors.ts';
 
 /** The plugin of a new lab, or of the existing one, which cannot change. Throws usage errors. */
 export function cniChoice(text: string | undefined, current: LabPlan | undefined): LabCni {
-  const hint = 'kubelab, or none to install a plugin such as Flannel or Calico yourself';
+  const hint = 'use kubelab, or none to install a plugin such as Flannel or Calico yourself';
   const wanted = oneOf('cni', text, ['kubelab', 'none'], hint);
   if (current === undefined) return wanted ?? 'kubelab';
   const { name, cni = 'kubelab' } = current;
   if (wanted !== undefined && wanted !== cni)
-    throw new UsageError(`lab "${name}" was created with "--cni ${cni}"`, 'another --name');
+    throw new UsageError(`lab "${name}" was created with "--cni ${cni}"`, 'choose another --name');
   return cni;
 }
 
@@ -27,12 +27,12 @@ export function requireCniSupport({
   if (!describeDriver(driver).hasContainers)
     throw new WrongDriverError(
       `${setting} requires real nodes, because hollow nodes cannot run a CNI plugin`,
-      '"--driver docker" or "--driver netns"',
+      'use "--driver docker" or "--driver netns"',
       ['docker', 'netns'],
     );
   if (runtime !== 'containerd')
     throw new UsageError(
       `${setting} requires containerd, because the Docker runtime does not use CNI plugins`,
-      '"--runtime containerd"',
+      'use "--runtime containerd"',
     );
 }

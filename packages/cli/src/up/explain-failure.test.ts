@@ -21,7 +21,7 @@ function explain(status: () => Promise<ReadonlyMap<string, MemberStatus>>): Prom
   return explainFailure(lab, failing);
 }
 
-test('a failed start shows the member that keeps ending, and only the rows that matter', async (t) => {
+test('a failed start shows the log of the crash-looping member, and only the warnings and errors of doctor', async (t) => {
   onlyPrograms(t, {});
   const text = await explain(() =>
     Promise.resolve(new Map([['etcd-3', { state: 'restarting', restarts: 2 }]])),
@@ -34,12 +34,12 @@ test('a failed start shows the member that keeps ending, and only the rows that 
   assert.doesNotMatch(text, /^(ok|note) /m);
 });
 
-test('if no member ends, it shows the one that was waited for', async (t) => {
+test('if no member has crashed, it shows the log of the member that it waited for', async (t) => {
   onlyPrograms(t, {});
   assert.match(await explain(() => Promise.resolve(new Map())), /Last log lines of node-2/);
 });
 
-test('an engine that is gone leaves the rows', async (t) => {
+test('the results of doctor are shown even if the engine is unreachable', async (t) => {
   onlyPrograms(t, {});
   assert.match(await explain(() => Promise.reject(new Error('gone'))), /^\n.*doctor" finds:\nWRONG/);
 });

@@ -8,9 +8,9 @@ import type { FailingMembers } from './failing.ts';
 
 const LINES_SHOWN = 12;
 
-/** What helps after a failed start: the last lines of the member that failed, and what is wrong with the machine. */
+/** Explains a failed start with the end of the failed member's log and the problems that `doctor` finds. */
 export async function explainFailure(lab: OpenLab, failing: FailingMembers): Promise<string> {
-  // Whatever made the start fail may make these fail too, and must not be hidden by them.
+  // These can fail for the same reason as the start, and must not hide the original error.
   const parts = await Promise.allSettled([memberLines(lab, failing), machineRows(lab)]);
   return parts.map((part) => (part.status === 'fulfilled' ? part.value : '')).join('');
 }

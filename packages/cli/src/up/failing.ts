@@ -2,10 +2,10 @@ import type { MemberStatus, OpenLab } from '@kubelab/lab';
 import { lastError, type MemberPlan } from '@kubelab/lab/plan';
 import { nameFlag } from '../core/text.ts';
 
-/** A member that has ended this often during the wait will not recover by itself. */
-const ENDS_MAX = 5;
+/** A member that exits this many times during startup is not expected to recover. */
+const EXITS_MAX = 5;
 
-/** Finds members that have ended repeatedly since `before`. */
+/** Finds members that have been crash-looping since `before`. */
 export class FailingMembers {
   readonly #lab: OpenLab;
   readonly #before: ReadonlyMap<string, MemberStatus>;
@@ -17,7 +17,7 @@ export class FailingMembers {
     this.#before = before;
   }
 
-  /** The member whose log most likely tells why the start has failed. */
+  /** The member whose log is most likely to explain the failure. */
   async suspect(): Promise<MemberPlan | undefined> {
     return (await this.#worst())?.member ?? this.awaited[0];
   }
@@ -37,8 +37,8 @@ export class FailingMembers {
     if (worst === undefined) return undefined;
     const reason = lastError(await this.#lab.driver.lastLines(this.#lab, worst.member));
     const text = `${worst.member.name} has exited ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;
-    // On a busy machine a leader often renews its lease too late. It starts again, and there is nothing to repair.
-    if (worst.ends < ENDS_MAX || reason.includes('leader election lost')) return text;
+    // On a busy machine a leader often renews its Lease too late. It then restarts, which is harmless.
+    if (worst.ends < EXITS_MAX || reason.includes('leader election lost')) return text;
     const name = nameFlag(this.#lab.plan);
     throw new Error(`${text} (see "kubelab logs ${worst.member.name}${name}")`);
   }

@@ -5,14 +5,14 @@ import { nameFlag } from '../core/text.ts';
 
 const RULE = '!'.repeat(100);
 
-/** Frames the news that nodes are hollow, because such a lab looks like one that works. */
+/** A prominent warning, because a lab with hollow nodes looks like a working one. */
 export function hollowAlarm(lines: readonly string[]): string {
   const alarm =
     'THE NODES ARE HOLLOW: pods are shown as Running, but no container runs and nothing responds.';
   return [RULE, ...[alarm, ...lines].map((line) => `!!  ${line}`), RULE].join('\n');
 }
 
-/** The last words of a start: nothing, unless the lab has hollow nodes that nobody asked for. */
+/** A warning for the end of the output if the lab fell back to hollow nodes. Otherwise empty. */
 export async function hollowNotice(plan: LabPlan): Promise<string> {
   if (plan.isFallback !== true) return '';
   const name = nameFlag(plan);

@@ -18,7 +18,7 @@ const skip = (await kernelHasIpvs())
   ? 'this kernel has IPVS'
   : !(await probeNetns()).ok && 'needs the netns driver';
 
-test('a lab keeps its mode and scheduler until flags name others', () => {
+test('a lab keeps its proxy mode and scheduler until flags change them', () => {
   const kept = { proxyMode: 'ipvs', ipvsScheduler: 'lc' };
   assert.deepEqual(proxyChoice({}, kept), kept);
   assert.deepEqual(proxyChoice({ 'ipvs-scheduler': 'sh' }, kept), { ...kept, ipvsScheduler: 'sh' });
@@ -31,7 +31,7 @@ test('a lab keeps its mode and scheduler until flags name others', () => {
   );
 });
 
-test('unknown modes and schedulers are refused, and so is a scheduler without IPVS', () => {
+test('unknown modes and schedulers are rejected, and so is a scheduler without IPVS', () => {
   assert.throws(() => proxyChoice({ 'proxy-mode': 'ebpf' }, undefined), /"ebpf" for "--proxy-mode"/);
   assert.throws(
     () => proxyChoice({ 'proxy-mode': 'ipvs', 'ipvs-scheduler': 'rr -p' }, undefined),
@@ -40,7 +40,7 @@ test('unknown modes and schedulers are refused, and so is a scheduler without IP
   assert.throws(() => proxyChoice({ 'ipvs-scheduler': 'lc' }, undefined), /only has an effect in ipvs mode/);
 });
 
-test('only real nodes in the mode ipvs need a kernel with it', async () => {
+test('the kernel only needs IPVS for real nodes in ipvs mode', async () => {
   const said: string[] = [];
   const choice = { mayInstall: false, report: { ...SILENT, info: (line: string) => void said.push(line) } };
   const without = () => Promise.resolve(false);
@@ -50,7 +50,7 @@ test('only real nodes in the mode ipvs need a kernel with it', async () => {
   assert.deepEqual(said, ['Hollow nodes have no kube-proxy, so its mode has no effect.']);
 });
 
-test('nodes in namespaces get ipvsadm from apt, or are refused without it', {
+test('the netns driver installs ipvsadm with apt, and fails if it is still missing', {
   skip: hasTool && 'it is installed',
 }, async (t) => {
   const folder = onlyPrograms(t, { 'apt-get': 'echo "$*" >>calls' });
@@ -60,7 +60,7 @@ test('nodes in namespaces get ipvsadm from apt, or are refused without it', {
   assert.match(await readFile(join(folder, 'calls'), 'utf8'), / install .*--no-remove ipvsadm\n/);
 });
 
-test('on a kernel without IPVS, up refuses the mode before it makes anything', { skip }, async (t) => {
+test('on a kernel without IPVS, up rejects the mode before it creates anything', { skip }, async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-proxy-mode-'));
   t.after(() => rm(home, { recursive: true }));
   const words = [join(import.meta.dirname, '../main.ts'), 'up', '--driver', 'netns', '--proxy-mode', 'ipvs'];

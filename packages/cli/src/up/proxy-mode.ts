@@ -30,7 +30,7 @@ export function proxyChoice(flags: UpFlags, current: KubeProxyOptions | undefine
   return options;
 }
 
-/** Checks that nodes on this machine can run kube-proxy's mode, and installs its tool for nodes in namespaces. */
+/** Checks that this machine supports the kube-proxy mode, and installs ipvsadm if the netns driver needs it. */
 export async function requireProxyMode(
   { driver, proxyMode }: Pick<LabPlan, 'driver' | 'proxyMode'>,
   choice: Choice,
@@ -42,15 +42,15 @@ export async function requireProxyMode(
     return choice.report.info('Hollow nodes have no kube-proxy, so its mode has no effect.');
   if (proxyMode !== 'ipvs') return;
   const engine = needsEngine ? await findEngine() : undefined;
-  // The kernel of an engine's virtual machine cannot be asked from here. There kube-proxy itself tells what is missing.
+  // The kernel of the engine's virtual machine cannot be inspected from here, so kube-proxy itself has to report what is missing.
   if (engine?.state === 'running' && !engine.isHere) return;
-  const wayOut = 'use "kubelab up --proxy-mode nftables" instead';
+  const workaround = 'use "kubelab up --proxy-mode nftables" instead';
   if (engine?.state === 'running' && engine.mode === 'rootless')
-    throw new Error(`ipvs mode needs root, but the engine is rootless; ${wayOut}`);
-  if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${wayOut}`);
+    throw new Error(`ipvs mode needs root, but the engine is rootless; ${workaround}`);
+  if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${workaround}`);
   const lacksTool = async () => usesHostPrograms && (await missingTools(['ipvsadm'])).length > 0;
   if (await lacksTool()) await offerPackages(choice, ['ipvsadm'], ['ipvsadm']);
-  if (await lacksTool()) throw new Error(`ipvs mode needs ipvsadm, which is not installed; ${wayOut}`);
+  if (await lacksTool()) throw new Error(`ipvs mode needs ipvsadm, which is not installed; ${workaround}`);
 }
 
 /** The kernel loads the module when a node first asks for IPVS. */

@@ -17,21 +17,21 @@ async function read(text: string) {
   return readConfigFile(join(folder, 'lab.yaml'));
 }
 
-test("relative paths start at a lab's file, and in kind's file at the working folder", async () => {
+test("relative paths start at the file's folder, or at the working directory in kind's format", async () => {
   const mounts = '[{hostPath: data, containerPath: /data}]';
   const pathOf = async (text: string) => (await read(text)).nodes?.[0]?.mounts?.[0]?.hostPath;
   assert.equal(await pathOf(`nodes: [{mounts: ${mounts}}]`), join(folder, 'data'));
   assert.equal(await pathOf(`{kind: Cluster, nodes: [{extraMounts: ${mounts}}]}`), resolve('data'));
 });
 
-test("a lab's file past a limit is refused with that limit", async () => {
+test('a configuration file that exceeds a limit is rejected with that limit', async () => {
   await assert.rejects(read('#'.repeat(2 ** 20 + 1)), /lab\.yaml is larger than 1 MiB/);
   await assert.rejects(read('['.repeat(1000)), /lab\.yaml is nested deeper than 100 levels/);
   await assert.rejects(read('\n'.repeat(200_001)), /lab\.yaml has more than 200000 tokens/);
   await assert.rejects(read(`[&a x, ${'*a, '.repeat(1001)}]`), /lab\.yaml has more than 1000 aliases/);
 });
 
-test('a light lab is small and hollow unless more is asked for, and stays what it is', async () => {
+test('a light lab is small and hollow by default, and stays light', async () => {
   const none = { notices: [] };
   const wanted = requestOf('lab', {}, await read('light: true'), undefined);
   assert.deepEqual([wanted.driver, wanted.nodes, wanted.etcd, wanted.apiservers], ['hollow', 1, 1, 1]);

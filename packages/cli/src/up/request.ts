@@ -31,11 +31,11 @@ import type { UpFlags } from './flags.ts';
 
 export const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
-/** What a new lab has if nothing else is asked for. */
+/** The defaults for a new lab. */
 const USUAL = { driver: undefined, timings: 'lab', nodes: 3, etcd: 3, apiservers: 2 } as const;
 const LIGHT = { driver: 'hollow', timings: 'light', nodes: 1, etcd: 1, apiservers: 1 } as const;
 
-/** Reads a lab's configuration file. Paths in it are relative to the file, and in a file of kind to the working folder. */
+/** Reads a lab's configuration file. Relative paths start at the file's folder, or at the working directory in kind's format. */
 export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
   if (path === undefined) return NO_CONFIG;
   const text = await readText(path, FILE_BYTES_MAX).catch((error: NodeJS.ErrnoException) => {
@@ -83,8 +83,8 @@ function expandHome(file: string, source: string): string {
 }
 
 /**
- * Merges the settings for a lab. Flags take precedence over the file, the file over the existing lab, and that over the defaults. Throws
- * usage errors.
+ * Merges the settings for a lab. In order of precedence they come from the flags, the file, the existing lab and the defaults. Throws usage
+ * errors.
  */
 export function requestOf(
   name: string,
@@ -112,10 +112,16 @@ export function requestOf(
   const runtime =
     oneOf('runtime', flags.runtime, ['docker', 'containerd'], 'use docker or containerd') ?? config.runtime;
   if (current !== undefined && runtime !== undefined && runtime !== (current.runtime ?? 'docker'))
-    throw new UsageError(`the nodes of lab "${name}" run ${current.runtime ?? 'docker'}`, 'another --name');
+    throw new UsageError(
+      `the nodes of lab "${name}" run ${current.runtime ?? 'docker'}`,
+      'choose another --name',
+    );
   const ipFamily = oneOf('ip-family', flags['ip-family'], IP_FAMILIES) ?? config.ipFamily;
   if (current !== undefined && ipFamily !== undefined && ipFamily !== (current.ipFamily ?? 'ipv4'))
-    throw new UsageError(`lab "${name}" has the IP family ${current.ipFamily ?? 'ipv4'}`, 'another --name');
+    throw new UsageError(
+      `lab "${name}" has the IP family ${current.ipFamily ?? 'ipv4'}`,
+      'choose another --name',
+    );
   const cni = cniChoice(flags.cni ?? config.cni, current);
   return {
     name,
@@ -154,7 +160,7 @@ export function requestOf(
   };
 }
 
-/** Merges the switches of the file with those of the flags, which take precedence. Undefined means unchanged. */
+/** Merges feature gates or API versions from the file and the flags, which take precedence. Undefined means unchanged. */
 function switches(
   file: readonly string[] | undefined,
   flags: readonly string[] = [],
@@ -179,7 +185,7 @@ function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPl
     );
   if (current === undefined) return light;
   if (light !== (current.light === true))
-    throw new UsageError(`lab "${name}" is ${light ? 'not ' : ''}a light lab`, 'another --name');
+    throw new UsageError(`lab "${name}" is ${light ? 'not ' : ''}a light lab`, 'choose another --name');
   const have = membersOf(current, 'apiserver').length;
   if (light && (flags.apiservers ?? config.apiservers ?? have) > have)
     throw new UsageError(
@@ -197,12 +203,12 @@ function controlPlanePods(name: string, text: string | undefined, current: LabPl
   if (text !== undefined && (text === 'pods') !== hasPods)
     throw new UsageError(
       `the control plane of lab "${name}" runs as ${hasPods ? 'pods' : 'processes'}`,
-      'another --name',
+      'choose another --name',
     );
   return hasPods;
 }
 
-/** Throws a usage error if only hollow nodes can be so many. A lab does not become hollow because of its size alone. */
+/** Throws a usage error if there are too many nodes to run containers. A lab never becomes hollow just because it is large. */
 export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): void {
   if (driver === 'hollow' || nodes <= NODES_MAX) return;
   throw new WrongDriverError(
@@ -238,7 +244,7 @@ export function requireHosts(
       'hollow nodes run no containers, so they cannot run the control plane',
       'use "--driver docker" or "--driver netns"; without "--control-plane", components are still shown as pods',
     );
-  // A container's names and mounts are those that it was made with.
+  // The host names and mounts of a container cannot be changed after it is created.
   if (driver === 'docker' && current !== undefined && apiservers > membersOf(current, 'apiserver').length)
     throw new UsageError(
       `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,
@@ -255,10 +261,10 @@ function history(ms: number | undefined): number | undefined {
 }
 
 const ANY = '0.0.0.0';
-/** Of engines and of labs: other machines do not reach these. */
+/** Interfaces of container engines and labs, which other machines cannot reach. */
 const INNER = /^(docker|br-|veth|cni|virbr|kubelab)/;
 
-/** Where the API is to be reached besides loopback, by an address of this machine or by all of them. */
+/** Resolves `--listen`, which is one of this machine's addresses or 0.0.0.0 for all of them. */
 function apiListener(address: string | undefined): ApiListener | undefined {
   if (address === undefined) return undefined;
   if (address === '127.0.0.1' || address === 'localhost')

@@ -40,7 +40,7 @@ async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
   }
 }
 
-/** Restarts the balancer, because it forwards ports of nodes and only reads them at its start. */
+/** Stops the load balancer if the nodes' published ports have changed, because it only reads them at startup. */
 async function renewBalancer(lab: OpenLab, before: LabPlan): Promise<void> {
   const countOf = (plan: LabPlan) => membersOf(plan, 'node').flatMap(({ node }) => node?.ports ?? []).length;
   const [balancer] = membersOf(lab.plan, 'lb');
@@ -54,7 +54,7 @@ async function renewBalancer(lab: OpenLab, before: LabPlan): Promise<void> {
   if (running) await lab.driver.stop(lab, balancer);
 }
 
-/** Certificates name the addresses by which the API is reached, and its servers and the balancer learn of others at their start. */
+/** If the API's external address has changed, stops the API servers and the load balancer, and deletes the certificates that list it. */
 async function renewListener({ folder, plan, driver, ...lab }: OpenLab, before: LabPlan): Promise<void> {
   if (JSON.stringify(before.listen) === JSON.stringify(plan.listen)) return;
   const states = await driver.status({ folder, plan });

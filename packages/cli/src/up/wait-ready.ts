@@ -17,16 +17,16 @@ import { setStopping, STOPPING } from '../cluster/end-pods.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { FailingMembers } from './failing.ts';
 
-/** The pause between two questions is a share of the time waited so far, within these bounds. */
+/** The polling interval is a fraction of the time waited so far, within these bounds. */
 const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
-/** The longest start on a cold machine that also has to compile. */
+/** Long enough for a first start, which also has to compile. */
 export const READY_MS = 180_000;
 const NODES_PATH = '/api/v1/nodes';
 
-/** The interval at which failing members are looked for. */
+/** How often to check for crash-looping members. */
 const FAILING_MS = 1000;
 
-/** Waits for the lab. It prints what is still missing, and stops when a member keeps failing. */
+/** The context for waiting on a lab. `tell` reports what is still missing, and the wait fails early if a member is crash-looping. */
 export interface Waiter {
   readonly lab: OpenLab;
   readonly failing: FailingMembers;
@@ -65,12 +65,12 @@ function reasonOf(error: unknown): string {
   return isClosed ? 'the API server is not responding yet' : errorMessage(error);
 }
 
-/** The system's own words within gRPC's message about a failed connection. */
+/** Extracts the operating system's error from gRPC's message about a failed connection. */
 function connectionError(text: string): string {
   return /Last error: (?:Error: )?(.+?)\.? Resolution note:/.exec(text)?.[1] ?? text;
 }
 
-/** Waits until the store has a leader. */
+/** Waits until etcd has a leader. */
 export async function storeReady(waiter: Waiter): Promise<void> {
   using client = await storeClient(waiter.lab);
   waiter.failing.awaited = membersOf(waiter.lab.plan, 'etcd');
@@ -90,9 +90,8 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
 }
 
 /**
- * Waits until the API answers through the balancer and every started node is Ready. A node in `started` must have reported its status after
- * that start, because the API still has the status from before the stop. A node that only lacks the user's CNI plugin is not waited for;
- * the names of those are returned.
+ * Waits until every node is Ready. A node in `started` must have reported its status since then, because the API still has its old status.
+ * Nodes that only lack the user's CNI plugin count as ready, and their names are returned.
  */
 export async function nodesReady(
   waiter: Waiter,
@@ -116,7 +115,7 @@ export async function nodesReady(
     const missing = expected.filter(({ name }) => !ready.has(name));
     waiter.failing.awaited = missing;
     if (missing.length === 0) return undefined;
-    // A list of many nodes takes CPU that those which are missing need.
+    // Listing many nodes takes CPU time away from the nodes that are still starting.
     if (expected.length > NODES_MAX) await delay(expected.length);
     return `waiting for ${listNames(missing.map(({ name }) => name))}`;
   });
@@ -124,8 +123,8 @@ export async function nodesReady(
 }
 
 /**
- * Waits until the scheduler and the controller manager among `members` have filled their caches. Only then does a scheduler take its Lease,
- * and a controller manager create the default ServiceAccount. The check is skipped if the user's flags may turn that evidence off.
+ * Waits until the scheduler and the controller manager have synced their caches. The signs are the scheduler's Lease and the default
+ * ServiceAccount. A check is skipped if the user's flags may disable its sign.
  */
 export async function controllersReady(
   waiter: Waiter,
@@ -162,12 +161,12 @@ export async function controllersReady(
   );
 }
 
-/** Gives new nodes their labels and taints. On a slow machine the API may fail to answer once more, although the nodes are Ready. */
+/** Applies the labels and taints of new nodes. It retries, because on a slow machine a request can fail even after the nodes are Ready. */
 export async function nodesLabelled(waiter: Waiter): Promise<void> {
   await until('the nodes to be labeled', waiter, () => labelNodes(waiter.lab).then(() => undefined));
 }
 
-/** Nodes that take part by themselves. Another one waits for the Node object that somebody makes for it. */
+/** The running nodes that register themselves. The others wait until the user creates their Node object. */
 function expectedNodes({ plan, state }: OpenLab): MemberPlan[] {
   return membersOf(plan, 'node').filter(
     ({ name, node }) => !state.down.includes(name) && registersItself(node?.kubeletExtraArgs),
@@ -189,7 +188,7 @@ export async function dnsReady(waiter: Waiter): Promise<void> {
   });
 }
 
-/** Heartbeat times have whole seconds. `sinceMs` is a time of the members' clock. */
+/** Heartbeat times are truncated to seconds. They are compared with the members' clock, which may differ from this machine's. */
 const CLOCK_SLACK_MS = 2000;
 
 function isReady(node: Node, sinceMs: number): boolean {
@@ -200,7 +199,7 @@ function isReady(node: Node, sinceMs: number): boolean {
   );
 }
 
-/** Asks once. The typed client would try again after pauses that grow, and so learn late that a lab has started. */
+/** Lists the nodes without retrying. The typed client's backoff would delay noticing that the lab has started. */
 async function listNodes(lab: DriverLab): Promise<readonly Node[]> {
   return (JSON.parse(await readApiText(lab, NODES_PATH)) as { readonly items: readonly Node[] }).items;
 }

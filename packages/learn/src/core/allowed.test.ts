@@ -7,7 +7,7 @@ fc.configureGlobal({ seed: 28 });
 
 const allowed = (line: string) => allowedCommand(line.split(' '), 'learn').join(' ');
 
-test('a command of a lesson gets the name of its lab', () => {
+test("a lesson's commands get the --name of its lab", () => {
   assert.equal(allowed('kill node01 -w'), 'kill --name=learn --watch=true node01');
   assert.equal(allowed('why pod/web -n shop --name learn'), 'why --name=learn --namespace=shop pod/web');
   assert.equal(
@@ -17,7 +17,7 @@ test('a command of a lesson gets the name of its lab', () => {
   assert.equal(allowed('learn next --skip'), 'learn --name=learn --skip=true next');
 });
 
-test('LEARN-2 other labs, files, URLs, the whole lab and the node of the terminal are refused', () => {
+test("LEARN-2 rejects other labs, files, URLs, and faults in the whole lab or the terminal's node", () => {
   const cases = [
     ['down', /only these kubelab commands/],
     ['shell etcd-1', /only these kubelab commands/],
@@ -34,7 +34,7 @@ test('LEARN-2 other labs, files, URLs, the whole lab and the node of the termina
   for (const [line, refusal] of cases) assert.throws(() => allowed(line), refusal, line);
 });
 
-test('LEARN-2 no order of words makes a flag take the name of the lab, or names another', () => {
+test('LEARN-2 no order of arguments can remove or override --name', () => {
   const word = fc.constantFrom(
     '--name',
     '--name=lab',

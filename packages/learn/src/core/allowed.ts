@@ -1,6 +1,6 @@
 /**
- * Decides which commands of `kubelab` a lesson may have run on the user's machine. Pure.
- * LEARN-2: they act on the lesson's lab alone, and name no file and no URL. What is not listed here is refused.
+ * Decides which `kubelab` commands a lesson may run on the user's machine. Pure. LEARN-2: they act only on the lesson's lab, and take no
+ * files or URLs. Anything that is not listed here is rejected.
  */
 import { LESSON_NODES } from '@kubelab/lab/plan';
 
@@ -21,7 +21,7 @@ const SHORT: Readonly<Record<string, string>> = {
 /** A member, a range of members, a save, a lesson, or an object as `kind/name`. */
 const WORD = /^\w[\w.:-]*(\/\w[\w.:-]*)?$/;
 
-/** The words to run `kubelab` with. Throws an error that says why not. */
+/** Returns the arguments for `kubelab`, or throws an error that explains why the command is not allowed. */
 export function allowedCommand([verb = '', ...rest]: readonly string[], lab: string): string[] {
   if (!VERBS.includes(verb))
     throw new Error(`only these kubelab commands are available in a lesson: ${VERBS.join(', ')}`);
@@ -30,9 +30,9 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
   for (let at = 0; at < rest.length; at++) {
     const word = rest[at] ?? '';
     const [, name = '', value] = /^--([^=]+)(?:=(.*))?$/s.exec(longForm(word)) ?? [];
-    // Every flag is given with its value in one word, so that the command divides the words as this function does.
+    // Every flag is passed as --name=value, so that the command cannot parse the arguments differently from this function.
     if (name === 'help') flags.push('--help');
-    // Hints name the lab.
+    // --name is accepted for this lab, because suggested commands include it.
     else if (name === 'name' && (value ?? rest[++at]) === lab) continue;
     else if (SWITCHES.includes(name)) flags.push(`--${name}=${value ?? true}`);
     else if (WITH_VALUE.includes(name)) flags.push(`--${name}=${value ?? rest[++at] ?? ''}`);
@@ -54,7 +54,7 @@ function longForm(word: string): string {
   return value === undefined ? long : `${long}=${value}`;
 }
 
-/** Whether the command only shows something until it is interrupted. Any other is left to finish when its caller goes away. */
+/** Whether the command only displays something. Other commands are allowed to finish if their caller disconnects. */
 export function isInterruptible([verb = '', ...rest]: readonly string[]): boolean {
   return ['status', 'logs', 'why', 'trace'].includes(verb) || rest.includes('--watch=true');
 }

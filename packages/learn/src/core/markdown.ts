@@ -1,6 +1,6 @@
 /**
- * Turns a lesson's Markdown into a tree of a few known elements. Pure.
- * LEARN-1: nothing else of the text reaches the page: no script, no style, no handler and no other attribute.
+ * Converts a lesson's Markdown into a tree of allowed elements. Pure. LEARN-1: no scripts, styles, event handlers or other attributes reach
+ * the dashboard.
  */
 import { TEXT_TAGS, type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { marked } from 'marked';
@@ -9,18 +9,18 @@ import { type DefaultTreeAdapterTypes, parseFragment } from 'parse5';
 type HtmlNode = DefaultTreeAdapterTypes.ChildNode;
 
 const DEPTH_MAX = 40;
-/** These are left out with all that they hold. */
+/** These elements are removed together with their content. */
 const DROPPED =
   /^(script|style|iframe|object|embed|svg|math|template|noscript|textarea|select|input|link|meta)$/;
-/** These only arrange their content, which stays. Any other unknown tag is taken for a placeholder such as `<pod-name>`. */
+/** These elements are replaced by their content. Any other unknown tag is treated as a placeholder such as `<pod-name>`. */
 const UNWRAPPED =
   /^(div|span|center|font|u|s|small|big|mark|section|article|figure|figcaption|picture|tfoot|button|form)$/;
 
-/** Markdown allows nothing after the fence that ends a block. So its `{{exec}}` is moved into the block, behind this private character. */
+/** Markdown allows no text after a closing fence, so `{{exec}}` is moved into the block, after this private-use character. */
 const MARK = '\ue000';
 const MARKED_FENCE = /^([ \t>]*)(`{3,}|~{3,})[ \t]*\{\{([\w ]*)\}\}.*$/gm;
 const MARK_LINE = new RegExp(`\\n?[ \\t]*${MARK}([\\w ]*)\\n?$`);
-/** Without an empty line after such a tag, the Markdown that follows would be taken for HTML. */
+/** Without an empty line after such a tag, the following Markdown would be parsed as HTML. */
 const TAG_LINE = /^(.*<\/summary>|[ \t]*<(?:br ?\/?|\/?details)>)[ \t]*$/gim;
 
 export function parseMarkdown(text: string): TextNode[] {
@@ -28,7 +28,7 @@ export function parseMarkdown(text: string): TextNode[] {
   return convertAll(parseFragment(marked.parse(prepared, { async: false })).childNodes, 0);
 }
 
-/** The elements that are wanted, in their order. Those within one of them are left out. */
+/** The matching elements in document order, without matches that are nested in another match. */
 export function elementsOf(
   nodes: readonly TextNode[],
   isWanted: (element: TextElement) => boolean,
@@ -39,7 +39,7 @@ export function elementsOf(
   });
 }
 
-/** The tree with every element replaced by what `change` makes of it, children first. */
+/** Replaces every element with the result of `change`, children first. */
 export function mapElements(
   nodes: readonly TextNode[],
   change: (element: TextElement) => readonly TextNode[],

@@ -1,14 +1,14 @@
-/** Finds what a lesson's scripts and commands need of a machine. It reads their words and runs nothing, so it can miss some. Pure. */
+/** Finds the requirements of a lesson's scripts and commands. It only searches their text, so it can miss some. Pure. */
 
 export interface Needs {
-  /** What no lab has, one sentence each. */
+  /** Requirements that no lab can meet, one sentence each. */
   readonly impossible: readonly string[];
   /** Programs that the lesson calls and does not install. */
   readonly programs: readonly string[];
   readonly images: readonly string[];
   /** The hosts that it downloads from. */
   readonly hosts: readonly string[];
-  /** Files that it names as if its scripts ran in its own folder, such as `assets/web.yaml`. */
+  /** Relative paths, such as `assets/web.yaml`, that assume the scripts run in the lesson's own folder. */
   readonly assets: readonly string[];
 }
 
@@ -46,7 +46,7 @@ const PROGRAMS = called(
   'apt|apt-get|column|crictl|curl|dig|docker|envsubst|etcdctl|etcdutl|git|go|helm|jq|kustomize|' +
     'make|nano|openssl|pip3?|podman|python3?|scp|tree|unzip|uuidgen|vim?|wget|yq',
 );
-/** An image stands in a manifest, behind `--image`, in `kubectl set image`, or in a variable that is named for it. */
+/** An image name can appear in a manifest, after `--image`, in `kubectl set image`, or in a variable such as IMAGE. */
 const BEFORE_IMAGE = [
   /\bimage"?:[ \t]*/,
   /--image[= ]/,
@@ -56,7 +56,7 @@ const BEFORE_IMAGE = [
 const IMAGE_NAME = /["']?([a-z0-9][\w./:@-]{0,200})(?=["'\s,}]|$)/;
 const IMAGE = new RegExp(`(?:${BEFORE_IMAGE.join('|')})${IMAGE_NAME.source}`, 'gm');
 const BEFORE_URL = /(?:(?:curl|wget|git clone|repo add)\b[^\n|;]{0,200}?|-[fk] ['"]?)/;
-/** A URL without a path is mostly that of a server which the lesson itself has set up. */
+/** A URL without a path usually points to a server that the lesson has set up itself. */
 const PUBLIC_URL = /https:\/\/([\w.-]{1,100}\.(?!(?:local|localhost|internal|svc)\b)[a-z]{2,10})\/\w/;
 const DOWNLOAD = new RegExp(BEFORE_URL.source + PUBLIC_URL.source, 'g');
 const ASSET = /(?<=[ =])(?:\.\/)?(assets\/[\w./-]{1,200})/g;
@@ -68,7 +68,7 @@ const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [called('pip3?(?= install)'), 'packages from pip, which require network access'],
 ];
 
-/** `code` is all that may be run or applied, and `prose` the lesson's Markdown. */
+/** `code` is everything that may be run or applied, and `prose` is the lesson's Markdown. */
 export function needsOf(code: string, prose: string): Needs {
   const commands = code.replaceAll(/^[ \t]*#.*$/gm, '').replaceAll('\\\n', ' ');
   const found = (pattern: RegExp, text: string) => [

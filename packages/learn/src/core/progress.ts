@@ -1,4 +1,4 @@
-/** What a learner has done, and the reports of it. Pure. */
+/** A learner's progress, and the report formats. Pure. */
 import type { Page } from './scenario.ts';
 import { table } from './terminal-text.ts';
 
@@ -15,13 +15,13 @@ export interface StepProgress {
 
 export interface Progress {
   readonly version: typeof PROGRESS_VERSION;
-  /** By lesson and step. A lesson of the course is known by its name, any other by its folder. */
+  /** Indexed by lesson and step. The key of a built-in lesson is its name, and that of any other is its folder. */
   readonly lessons: Readonly<Record<string, Readonly<Record<string, StepProgress>>>>;
 }
 
 export const NO_PROGRESS: Progress = { version: PROGRESS_VERSION, lessons: {} };
 
-/** A step is known by its file and not by its number, so that its record stays when a new version puts a step before it. */
+/** A step is identified by its file rather than its number, so its record survives when a new step is inserted before it. */
 export function stepKey({ text, title }: Page): string {
   return text ?? title;
 }
@@ -30,7 +30,7 @@ export function progressOf({ lessons }: Progress, lesson: string, step: Page): S
   return lessons[lesson]?.[stepKey(step)] ?? {};
 }
 
-/** LEARN-3: the record of a step that was passed never changes, whatever the learner does in a later round. */
+/** LEARN-3: once a step is passed, its record never changes, even if the learner repeats the lesson. */
 export function withStep(progress: Progress, lesson: string, step: Page, change: StepProgress): Progress {
   const before = progressOf(progress, lesson, step);
   if (before.passedAt !== undefined) return progress;

@@ -51,7 +51,7 @@ const ABILITIES: Readonly<Record<Driver, readonly string[]>> = {
   ],
 };
 
-/** The text that precedes the question. LEARN-5: nothing in it that comes from a lesson can control a terminal or start a line. */
+/** The text before the consent question. LEARN-5: a lesson cannot inject control characters or line breaks into it. */
 export function riskNotice(lessons: readonly LessonFiles[], driver: Driver): string {
   const described = lessons.flatMap(({ title, folder, files }) => {
     const findings = findRisks(files);

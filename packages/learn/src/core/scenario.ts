@@ -1,8 +1,8 @@
-/** Reads `index.json` and `structure.json`, which have Killercoda's form. Pure. */
+/** Parses `index.json` and `structure.json`, which use Killercoda's format. Pure. */
 
 const STEPS_MAX = 100;
 
-/** The intro, a step or the finish. All but the title are paths of files, relative to the lesson's folder. */
+/** The intro, a step or the finish. All fields after the title are file paths, relative to the lesson's folder. */
 export interface Page {
   readonly kind: 'intro' | 'step' | 'finish';
   readonly title: string;
@@ -30,13 +30,13 @@ export interface Scenario {
   /** Every lesson has an intro and a finish, even if they have no text. So step n is page n. */
   readonly pages: readonly Page[];
   readonly assets: readonly Asset[];
-  /** Which of Killercoda's clusters the lesson was written for. Without one it takes the lab as it is. */
+  /** The Killercoda cluster that the lesson was written for. If undefined, the lab is used unchanged. */
   readonly cluster: '1node' | '2nodes' | undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Throws an error that names the field that is wrong. Unknown fields are left alone, as they are for Killercoda's own page. */
+/** Throws an error that names the invalid field. Unknown fields are ignored, because they configure Killercoda's own UI. */
 export function parseScenario(text: string, fallbackTitle: string): Scenario {
   const top = fieldsOf(JSON.parse(text), 'the file');
   const details = fieldsOf(top.details, 'details');
@@ -80,7 +80,7 @@ function pageOf(kind: Page['kind'], value: unknown, place: string, title: string
     kind,
     title: line('title') ?? title,
     text: line('text'),
-    // Scenarios that were written for Katacoda have the second names.
+    // Katacoda scenarios use the names courseData and code.
     background: line('background') ?? line('courseData'),
     foreground: line('foreground') ?? line('code'),
     verify: ofStep('verify'),

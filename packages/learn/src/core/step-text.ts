@@ -1,4 +1,4 @@
-/** Finds the hint, the solution and the commands in the text of a step that names no files for them. Pure. */
+/** Extracts the hint, the solution and the commands from a step's text, for steps without separate files for them. Pure. */
 import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { elementsOf } from './markdown.ts';
 import type { Page } from './scenario.ts';
@@ -14,18 +14,18 @@ const SHELL = /^(bash|sh|shell|zsh|console)$/;
 const PLAIN = /^(|plain|text)$/;
 const APPLIED_FILE = /\b(?:apply|create|replace)\b[^\n|;&]{0,100}? -f ([\w./~-]{1,200}\.ya?ml)(?=\s|$)/;
 const EDITED_FILE = /^[ \t]*(?:vim?|nano) ([\w./~-]{1,200}\.ya?ml)\s*(?![^])/m;
-/** An object that cannot be changed, such as a Pod, is made anew. Without a timeout kubectl would delete it and not wait for its end. */
+/** --force recreates immutable objects such as Pods. Without --timeout, kubectl would not wait for the deletion to finish. */
 const APPLY = 'kubectl apply --force --grace-period=1 --timeout=40s -f -';
 const EDITOR = /^[ \t]*(?:#|vim? |nano ).*$/gm;
 
-/** Whether this is a folded part of the text whose summary announces that kind of help. */
+/** Whether this is a <details> element whose summary announces a hint or a solution. */
 export function isHelp(element: TextElement, help: Help): boolean {
   if (element.tag !== 'details') return false;
   const summary = elementsOf(element.children, ({ tag }) => tag === 'summary').map(textOf)[0] ?? '';
   return SUMMARIES[help].test(summary) && (help === 'solution' || !SUMMARIES.solution.test(summary));
 }
 
-/** The content of those parts. */
+/** The content of the <details> elements with this kind of help. */
 export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
   return elementsOf(text, (element) => isHelp(element, help))
     .flatMap(({ children }) => children)
@@ -33,8 +33,8 @@ export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
 }
 
 /**
- * What a learner runs who follows the text: code that is marked `{{exec}}`, and the shell blocks and manifests of a solution.
- * A step that marks nothing outside its folded parts is followed block by block. Hints are never followed.
+ * The commands that a learner would run: code marked `{{exec}}`, and the shell blocks and manifests in a solution. If a step marks no code
+ * outside its <details> elements, all its blocks are used. Hints are always skipped.
  */
 export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step'): string[] {
   const isFolded = ({ tag }: TextElement) => tag === 'details';
@@ -64,7 +64,10 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
   });
 }
 
-/** A manifest's file: one that was just opened and is used later, or one that the next commands apply and do not write themselves. */
+/**
+ * The file to save a manifest in: one that was just opened in an editor and is used later, or one that the next commands apply without
+ * writing.
+ */
 function fileFor(before: string, later: readonly string[]): string | undefined {
   const [, edited] = EDITED_FILE.exec(before) ?? [];
   if (edited !== undefined && later.some((piece) => piece.includes(edited))) return edited;

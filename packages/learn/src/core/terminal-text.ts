@@ -1,4 +1,4 @@
-/** Writes a lesson's text for a terminal. Commands stand on lines of their own and are never wrapped, so that they can be copied. Pure. */
+/** Formats a lesson's text for a terminal. Commands get their own lines and are never wrapped, so that they can be copied. Pure. */
 import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { elementsOf } from './markdown.ts';
 
@@ -36,7 +36,7 @@ function block(element: TextElement, columns: number): string {
   const within = (name: RegExp, nodes = children) => elementsOf(nodes, (each) => name.test(each.tag));
   switch (tag) {
     case 'pre':
-      // An indented end of a here-document would not end it.
+      // A here-document is not indented, because the shell would not recognize its terminator.
       return /<</.test(textOf(element)) ? textOf(element) : textOf(element).replaceAll(/^(?=.)/gm, '    ');
     case 'hr':
       return '';
@@ -59,7 +59,7 @@ function block(element: TextElement, columns: number): string {
         .join('\n');
     default: {
       const text = terminalText(children, columns);
-      // A terminal cannot open a link, so a paragraph that is one link to a few lines of code has them below it.
+      // A terminal cannot open links, so a short code excerpt is printed below a paragraph that only links to it.
       const [only] = tag === 'p' && children.length === 1 ? within(/^a$/) : [];
       const code = only?.source?.text;
       if (code !== undefined && code.split('\n').length <= SOURCE_LINES_MAX)
@@ -69,7 +69,7 @@ function block(element: TextElement, columns: number): string {
   }
 }
 
-/** Spaces within code are written as this until the lines are wrapped. */
+/** Replaces the spaces in inline code until the lines are wrapped. */
 const KEPT_SPACE = '\ue001';
 
 function inline(node: TextNode): string {

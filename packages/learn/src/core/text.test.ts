@@ -17,7 +17,7 @@ const codeOf = (text: string) =>
     each.action,
   ]);
 
-test('code is run, copied or left alone, as the marker behind it says', () => {
+test('the marker after a piece of code decides whether it can be run or copied', () => {
   assert.deepEqual(codeOf('`a` `b`{{}} `c`{{exec}}, `d`{{exec interrupt}} `e`{{copy}}'), [
     ['a', 'copy'],
     ['b', undefined],
@@ -86,11 +86,11 @@ test('LEARN-1 any mixture of Markdown and HTML gives known elements only, and no
   );
 });
 
-test('a text that is nested without end is refused', () => {
+test('text that is nested too deeply is rejected', () => {
   assert.throws(() => parseMarkdown('<div>'.repeat(500)), /nested more than 40 deep/);
 });
 
-test('a terminal gets wrapped prose, whole commands, lists and tables', () => {
+test('terminal output wraps prose but not commands, and formats lists and tables', () => {
   const text =
     '## Look\nOne two three four `k get pods -o wide` five.\n\n```\nk get nodes --show-labels -o wide\n```\n\n3. a\n4. b\n\n|x|y|\n|-|-|\n|long|`a b`|';
   assert.equal(
@@ -99,7 +99,7 @@ test('a terminal gets wrapped prose, whole commands, lists and tables', () => {
   );
 });
 
-test('a terminal gets the few lines of code that a paragraph links to, and only the path of many', () => {
+test('terminal output includes a short linked excerpt, but only the path of a long one', () => {
   const shown = (text: string) =>
     terminalText(
       [{ tag: 'p', children: [{ tag: 'a', children: ['a.ts'], source: { path: 'a.ts', text } }] }],
@@ -122,7 +122,7 @@ test("a step's commands are its marked code and the shell blocks of its solution
   assert.equal(helpIn(step, 'hint').map(textOf).join('').trim(), 'tip');
 });
 
-test('what a lesson needs is read from its commands, and not from comments or arguments', () => {
+test("a lesson's requirements come from its commands, not from comments or arguments", () => {
   const code = [
     '# kubeadm init',
     'kubectl get service web; kubectl create service clusterip x; echo "no helm here"',
@@ -144,7 +144,7 @@ test('what a lesson needs is read from its commands, and not from comments or ar
   assert.deepEqual(images, ['nginx:1.27', 'registry.example/b@sha256:12']);
 });
 
-test('a step that marks no code is followed block by block, and its manifests are applied', () => {
+test('in a step without marked code, every shell block is run and every manifest applied', () => {
   const blocks = [
     '```bash\nfirst\n```\n```\nits output\n```',
     '```yaml\n# A note\nkind: Namespace\n```\n```yaml\nreplicas: 2\n```',
@@ -158,7 +158,7 @@ test('a step that marks no code is followed block by block, and its manifests ar
   assert.deepEqual(commandsIn(parseMarkdown(blocks), 'finish'), ['third']);
 });
 
-test('the shell blocks of a solution are run also when it marks another one', () => {
+test('all shell blocks of a solution are run, even if only one is marked', () => {
   const solution = '```bash\nwork\n```\n```\nits output\n```\n```bash\nlook\n```{{exec}}';
   assert.deepEqual(
     commandsIn(parseMarkdown(`<details><summary>Solution</summary>\n${solution}\n</details>`)),
@@ -191,7 +191,7 @@ test('a manifest is saved as the file that was just opened in an editor, if that
   assert.equal(manifest('vim web.yaml\nk apply -f web.yaml', 'k delete -f web.yaml'), APPLY);
 });
 
-test("CoreDNS' Deployment and files of the lesson's own folder are needs, and its ConfigMap and copied files are not", () => {
+test('the CoreDNS Deployment and unlisted assets count as requirements, but its ConfigMap and copied files do not', () => {
   const needy = needsOf(
     'kubectl -n kube-system scale deploy/coredns --replicas=0; k apply -f ./assets/a.yaml',
     '',
@@ -205,7 +205,7 @@ test("CoreDNS' Deployment and files of the lesson's own folder are needs, and it
   assert.deepEqual([impossible, assets], [[], []]);
 });
 
-test('an image is also found in a variable that is named for it, and in "set image"', () => {
+test('images are also found in variables such as IMAGE, and in "set image"', () => {
   const code = [
     'OLD_IMAGE="shop:1"\nexport IMG=shop:2\nIMAGE=$(cat name)\nIMAGES_SEEN=3',
     'kubectl -n a set image deploy/shop \\\n  web=shop:3',
@@ -214,7 +214,7 @@ test('an image is also found in a variable that is named for it, and in "set ima
   assert.deepEqual(needsOf(code.join('\n'), '').images, ['shop:1', 'shop:2', 'shop:3']);
 });
 
-test("downloads and Killercoda's addresses are needs, and links and servers within the cluster are not", () => {
+test("downloads and Killercoda's addresses count as requirements, but links and in-cluster servers do not", () => {
   const code = [
     'kubectl apply --server-side -n a -f https://one.example/all.yaml',
     'curl -fsSL \\\n  "https://two.example/get.sh" | sh',

@@ -1,14 +1,14 @@
-# The start of a lesson's terminal.
+# The startup file of a lesson's shell.
 export KUBELAB_LESSON=1 EDITOR=vi
 PS1='\[\e[1;32m\]\h\[\e[0m\]:\w\$ '
 
-# kubectl's own script for completion needs a package that not every machine has. This asks kubectl the same question.
+# kubectl's completion script needs the bash-completion package, which may be missing, so this queries kubectl directly.
 _kubectl_words() {
   local line=${COMP_LINE:0:COMP_POINT} words answers
   read -ra words <<<"$line"
   [[ $line != *' ' ]] || words+=('')
   answers=$(kubectl __completeNoDesc "${words[@]:1}" 2>/dev/null)
-  # The last line is ":N", in which the bit 2 asks for no space after the word.
+  # The last line is ":N", where the flag with the value 2 suppresses the space after the word.
   [[ $answers =~ :([0-9]+)$ ]] && ((BASH_REMATCH[1] & 2)) && compopt -o nospace
   local typed=${words[-1]##*=}
   mapfile -t COMPREPLY < <(compgen -W "$(sed '/^:/d; s/[^[:alnum:]/:=.,_-]//g' <<<"$answers")" -- "$typed")

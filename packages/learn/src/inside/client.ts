@@ -1,4 +1,4 @@
-/** `kubelab` and `ssh` within a lesson: `client.ts kubelab|ssh WORDS…` has the tutor run the command, and stands in for it. */
+/** Implements `kubelab` and `ssh` inside a lesson. `client.ts kubelab|ssh ARGS…` asks the tutor to run the command, and relays its I/O. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { hostname } from 'node:os';
@@ -50,7 +50,7 @@ function callSsh(): void {
     stdout.on('resize', sendSize);
     if (stdout.isTTY) sendSize();
   }
-  // An empty text stands for the end of the input.
+  // An empty string signals the end of the input.
   if (!readsInput) send({ op: 'input', text: '' });
   else
     stdin

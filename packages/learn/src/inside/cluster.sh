@@ -1,8 +1,8 @@
 #!/bin/sh
-# Gives a cluster that was just reset the nodes and the storage class that Killercoda's scenarios count on. Usage: cluster.sh 1node|2nodes
+# Sets up the nodes and the StorageClass that Killercoda's scenarios expect, after a reset. Usage: cluster.sh 1node|2nodes
 set -e
 if [ "$1" = 1node ]; then
-  # A cordoned node would still get the pods of DaemonSets. The kubelet does not register again, and the next reset brings its Node back.
+  # A cordoned node would still run DaemonSet pods. The kubelet does not register again, and the next reset restores its Node.
   kubectl delete node node01
 else
   kubectl taint node controlplane node-role.kubernetes.io/control-plane:NoSchedule

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Runs a command on a node as the root of a lesson. Usage: enter.sh COMMAND...
-# A node keeps what is written to its files, but it has the machine's devices and kernel. The command can use neither, and lacks the
-# capabilities to get them back.
+# Runs a command on a node as the lesson's restricted root user. Usage: enter.sh COMMAND...
+# A node has its own files, but shares the host's devices and kernel. The command is denied access to both, and lacks the
+# capabilities to regain it.
 set -e
 if [ -e "${0%/*}/needs-allowlist" ] && [ ! -e /run/kubelab/allowlist ]; then
   echo "The node is still starting." >&2
@@ -14,7 +14,7 @@ own=/run/lesson
 mkdir -p $own /run/lesson-dev
 mount --bind "${0%/kit/*}" $own
 
-# Programs of the machine may lie in a folder that is covered below.
+# The host's programs may be in a folder that the mounts below hide.
 for link in $own/kit/bound/*; do
   [ -e "$link" ] || continue
   place=$own/kit/bin/${link##*/}

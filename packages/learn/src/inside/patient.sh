@@ -1,4 +1,4 @@
-# For the blocks of a text, which --verify runs without the pauses of a reader: a command that needs a running pod waits for that pod.
+# --verify runs code blocks faster than a reader would, so this makes a command that needs a running pod wait for it.
 kubectl() {
   [[ " $* " =~ \ (exec|logs|cp|wait)\  ]] || { command kubectl "$@"; return; }
   local early='pods "[^"]+" not found|does not have a host assigned|container not found|is waiting to start: (ContainerCreating|PodInit)'

@@ -1,6 +1,6 @@
 /**
- * Runs on the lesson's first node, with the tutor at its standard input and output. Each client of its socket is one call: the relay adds
- * the call's number to the client's lines of JSON, and gives the client those that the tutor sends for that number.
+ * Runs on the lesson's first node, connected to the tutor through stdin and stdout. It multiplexes the clients of its socket: it adds a
+ * client's ID to each of its JSON lines, and routes the tutor's replies by that ID.
  */
 import { rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';

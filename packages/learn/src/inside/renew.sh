@@ -1,9 +1,9 @@
 #!/bin/sh
-# Removes from a node what the last lesson has left: its processes and its files. Usage: renew.sh
+# Removes the previous lesson's processes and files from a node. Usage: renew.sh
 set -e
 lesson=${0%/kit/*}
 
-# Terminals stay open, because a lesson may be begun from one. What was started in them has the variable, and they have not.
+# Terminals stay open, because a lesson may be started from one. Their child processes have the variable, but the shells do not.
 for environ in $(grep -ls KUBELAB_LESSON=1 /proc/[0-9]*/environ); do
   pid=${environ#/proc/}
   kill -KILL "${pid%/*}" 2>/dev/null || true
@@ -17,13 +17,13 @@ done
 chmod 1777 "$lesson/files/tmp" "$lesson/files/var/tmp"
 mkdir -p /home /opt /var/tmp /mnt /srv /etc/kubernetes/manifests
 
-# Lessons also make folders such as /data, and static pods. The first lesson notes what the node has by itself, in a file that goes
-# with the node's image.
+# Lessons also create static pods and folders such as /data. The first lesson lists the node's original entries, in a file that is
+# discarded when the node's image changes.
 first=/var/lib/lesson-first-files
 list() { find / /mnt /srv /etc/kubernetes/manifests -mindepth 1 -maxdepth 1; }
 [ -f $first ] || list >$first
 list | grep -vxF -f $first | while IFS= read -r path; do
-  # What is mounted there is not the node's own.
+  # Mounts do not belong to the node, so they are kept.
   grep -qF " $path" /proc/self/mountinfo || find "$path" -xdev -delete
 done
 

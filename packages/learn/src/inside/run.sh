@@ -1,11 +1,11 @@
 #!/bin/bash
-# Runs the lesson's script that comes on standard input. Usage: run.sh verify|background|foreground|solution|block SECONDS
+# Runs a lesson's script from stdin. Usage: run.sh verify|background|foreground|solution|block SECONDS
 export KUBELAB_LESSON=1
 script=$(mktemp "/run/lesson/runs/$1.XXXXXX")
 cat >"$script"
 exec </dev/null
 
-# These scripts stand for what is typed into the terminal, so later ones and new terminals get their variables, aliases and folder.
+# These scripts simulate typing in the terminal, so later scripts and new terminals inherit their variables, aliases and directory.
 typed='shopt -s expand_aliases
 _own=$(compgen -v)
 _keep() {
@@ -20,7 +20,7 @@ _keep() {
 trap "_keep >/run/lesson/runs/session 2>/dev/null" EXIT
 . "$0"'
 
-# What a script leaves running must be able to write when nobody reads any more, so its output goes to a file.
+# Output goes to a file, so that background processes can still write after the reader has exited.
 case $1 in
   verify) timeout -k 2 "$2" bash "$script" >"$script.out" 2>"$script.err" ;;
   background) bash "$script" >"$script.out" 2>&1 ;;

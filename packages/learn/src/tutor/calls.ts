@@ -1,4 +1,4 @@
-/** What the tutor does for the page and for the commands within the lab. Both send the messages of the page's channel. */
+/** Handles the tutor's requests from the dashboard and from commands inside the lab. Both use the dashboard's channel protocol. */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
@@ -15,7 +15,7 @@ import type { ViewFeed } from './view-feed.ts';
 
 export interface Tutor {
   readonly lab: OpenLab;
-  /** The words that start `kubelab` on this machine. */
+  /** The command line that starts `kubelab` on the host. */
   readonly kubelab: readonly string[];
   readonly feed: ViewFeed;
 }
@@ -24,9 +24,9 @@ export interface Tutor {
 export interface Caller {
   /** Only the user at the dashboard can agree to run a lesson. A call from the lab may come from a lesson's script. */
   readonly mayConsent: boolean;
-  /** The page gets text. The lab gets bytes, each as one character. */
+  /** The dashboard receives text. The lab receives raw bytes, encoded as one character each. */
   readonly encoding: 'utf8' | 'latin1';
-  /** `end` has the exit code if that is not 0, or a sentence. Resolves when there is room for more. */
+  /** The text of `end` is empty, a non-zero exit code, or an error message. Resolves when the connection can take more data. */
   send(event: {
     readonly id: number;
     readonly kind: 'data' | 'error' | 'end';
@@ -80,7 +80,7 @@ export class Calls {
   }
 
   async #begin(id: number, path: string): Promise<Call> {
-    if (this.#open.size >= STREAMS_MAX) throw new Error(`at most ${STREAMS_MAX} commands run at a time`);
+    if (this.#open.size >= STREAMS_MAX) throw new Error(`at most ${STREAMS_MAX} commands can run at a time`);
     const { lab, kubelab, feed } = this.#tutor;
     const { pathname, searchParams: query } = new URL(path, 'http://tutor');
     switch (pathname) {
@@ -96,7 +96,7 @@ export class Calls {
           query.has('quiet'),
         );
         child.stdin.end();
-        // The whole group gets the signal, because `logs` runs a further program.
+        // The whole process group is signaled, because `logs` starts a child process.
         return { end: () => void (isInterruptible(words) && signalGroup(child, 'SIGTERM')) };
       }
       case '/lesson/shell': {
@@ -114,14 +114,14 @@ export class Calls {
       case '/lesson/terminal':
         return this.#terminal(id, machineOf(lab, query), query.get('line') ?? '');
       default:
-        throw new Error(`the tutor has no ${pathname}`);
+        throw new Error(`unknown request path ${pathname}`);
     }
   }
 
   async #terminal(id: number, machine: Machine, line: string): Promise<Call> {
     const name = randomBytes(8).toString('hex');
     const child = this.#follow(id, start(await machine.kitCommand('terminal.sh', [name, 'open', line])));
-    // A terminal whose node has died needs neither a size nor an end.
+    // Errors are ignored, because a terminal on a dead node needs no resizing or closing.
     const order = (...words: string[]) =>
       machine.kitCommand('terminal.sh', [name, ...words]).then(tryRun, () => undefined);
     let sizing: Promise<unknown> = Promise.resolve();
@@ -129,7 +129,7 @@ export class Calls {
     return {
       input: (text) => this.#write(child, text),
       size(columns, rows) {
-        // A window that is dragged has many sizes, of which only the latest is set.
+        // Resizing a window sends many sizes, so only the latest is applied.
         const size = (wanted = [String(columns), String(rows)]);
         sizing = sizing.then(() => (size === wanted ? order('size', ...size) : undefined));
       },
@@ -137,7 +137,7 @@ export class Calls {
     };
   }
 
-  /** An empty text ends the input. */
+  /** An empty string closes stdin. */
   #write({ stdin }: ChildProcessWithoutNullStreams, text: string): void {
     if (text === '') stdin.end();
     else stdin.write(text, this.#caller.encoding);

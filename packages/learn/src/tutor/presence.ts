@@ -1,4 +1,4 @@
-/** A lab has one tutor. Its file names its process, and is touched while that runs, because a pid is used again after a restart. */
+/** A lab has one tutor. It keeps touching its PID file, because a PID alone may be reused after a reboot. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, openSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -11,7 +11,7 @@ export const WITHIN_LESSON = 'KUBELAB_WITHIN_LESSON';
 
 const SILENT_MS_MAX = 30_000;
 
-/** Starts the tutor with these words, unless it runs. */
+/** Starts the tutor with this command line, unless it is already running. */
 export function ensureTutor(folder: LabFolder, [command = '', ...args]: readonly string[]): void {
   const file = pidFile(folder);
   const touchedMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -35,7 +35,7 @@ export function ensureTutor(folder: LabFolder, [command = '', ...args]: readonly
 }
 
 /** Returns false if the lab is gone, or has another tutor. */
-export function staysTutor(folder: LabFolder): boolean {
+export function renewPidFile(folder: LabFolder): boolean {
   try {
     if (readFileSync(pidFile(folder), 'utf8') !== String(process.pid)) return false;
     utimesSync(pidFile(folder), new Date(), new Date());

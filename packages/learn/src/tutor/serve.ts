@@ -1,6 +1,6 @@
 /**
- * The tutor: a process of the user's that serves the page and the commands within the lab. It listens nowhere. It connects to the
- * dashboard and to the first node itself, which works wherever `kubelab shell` does, and while the API is down.
+ * The tutor is a host process that serves the dashboard and the commands inside the lab. It opens no port, but connects to the dashboard
+ * and the first node. That works wherever `kubelab shell` does, even while the API is down.
  */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import { WebSocket } from 'ws';
 import { ended, KIT, type Machine, start } from '../machine.ts';
 import { firstMachine } from '../stage.ts';
 import { Calls, type Tutor } from './calls.ts';
-import { staysTutor } from './presence.ts';
+import { renewPidFile } from './presence.ts';
 import { ViewFeed } from './view-feed.ts';
 
 const AGAIN_MS = 1000;
@@ -28,7 +28,7 @@ export async function serveLab(lab: OpenLab, kubelab: readonly string[]): Promis
   void keepConnected(() => serveDashboard(tutor));
   if (machine !== undefined) void keepConnected(() => serveRelay(tutor, machine));
   do await delay(AGAIN_MS);
-  while (staysTutor(lab.folder) && !(await isStopped(lab)));
+  while (renewPidFile(lab.folder) && !(await isStopped(lab)));
 }
 
 async function isStopped({ folder }: OpenLab): Promise<boolean> {

@@ -1,4 +1,4 @@
-/** Tells pages of every change in the lesson, and asks the step's check while one of them is open. */
+/** Sends every change in the lesson to the open dashboards, and runs the step's check while at least one is open. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
@@ -6,7 +6,7 @@ import type { LessonView } from '@kubelab/ui-common/lesson';
 import { check, currentOf } from '../player.ts';
 import { lessonView } from '../view.ts';
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const CHECK_PAUSE_MS = 2000;
 
 export class ViewFeed {
@@ -25,8 +25,8 @@ export class ViewFeed {
     this.#seen = undefined;
     if (this.#pages.size === 1) {
       this.#stop = new AbortController();
-      void this.#repeat(LOOK_MS, () => this.#look());
-      // A lesson that is not ready has no check to ask, and the view says why.
+      void this.#repeat(POLL_MS, () => this.#look());
+      // The check fails while the lesson is not ready, which the view already shows.
       void this.#repeat(CHECK_PAUSE_MS, () => check(this.#lab).catch(() => undefined));
     }
     return () => {

@@ -1,11 +1,11 @@
 import type { Probe } from '@kubelab/lab';
 import type { DriverName, Engine, Host, ProxyFiles } from '@kubelab/lab/plan';
 
-/** What is known of a machine. A fact that could not be learnt is absent. */
+/** The facts about a machine. A field is absent if it could not be determined. */
 export interface Facts {
   readonly host: Host;
   readonly engine: Engine;
-  /** Whether the user wants to try an engine that would be refused. */
+  /** Whether the user wants to try an unsupported container engine. */
   readonly triesAnyEngine?: boolean | undefined;
   /** `missing` lists the tools that `up` would install. */
   readonly netns: Probe & { readonly missing?: readonly string[] | undefined };
@@ -13,22 +13,22 @@ export interface Facts {
   readonly driver?: DriverName | undefined;
   /** Whether the lab has hollow nodes only because nothing else worked when it was made. */
   readonly isFallback?: boolean | undefined;
-  /** What commands need to name the lab: ` --name x`, or nothing. */
+  /** The `--name` flag for suggested commands, or an empty string. */
   readonly nameFlag?: string | undefined;
   /** The folder with the labs. */
   readonly home: string;
   readonly compose?: string | undefined;
   readonly buildx?: string | undefined;
   readonly kubectl?: string | undefined;
-  /** Of the kernel on which nodes run: this machine's, or that of the engine's virtual machine. */
+  /** The kernel that nodes run on, which is this machine's or that of the engine's virtual machine. */
   readonly kernel: KernelFacts;
-  /** The ports of the Compose lab that other programs than labs listen on. */
+  /** The Compose lab's ports that are in use by programs other than kubelab. */
   readonly takenPorts: readonly number[];
   readonly firewall: FirewallFacts;
-  /** Present if the engine is rootless, or if a user without root has no engine that runs. */
+  /** Present if the engine is rootless, or if a non-root user has no running engine. */
   readonly subordinateIds?: SubordinateIds | undefined;
   readonly selinux?: 'enforcing' | 'permissive' | undefined;
-  /** The shell's variables for proxies, as they are. */
+  /** The proxy environment variables, unmodified. */
   readonly proxies: Readonly<Record<string, string>>;
   /** The proxies of the lab's file, of `daemon.json` and of the Docker client's `config.json`. */
   readonly proxyFiles?: ProxyFiles | undefined;
@@ -36,8 +36,8 @@ export interface Facts {
   readonly certificatesLeft?: { readonly leavesMs: number; readonly authoritiesMs: number } | undefined;
   /** How far the engine's clock is ahead of this machine's. */
   readonly clockSkewMs?: number | undefined;
-  readonly wayOut?: { readonly device: string; readonly mtu: number } | undefined;
-  /** Of the engine's default network, and of the lab's own. */
+  readonly uplink?: { readonly device: string; readonly mtu: number } | undefined;
+  /** The MTU of the engine's default network and of the lab's network. */
   readonly engineMtu?: number | undefined;
   readonly labMtu?: number | undefined;
 }
@@ -50,9 +50,9 @@ export interface KernelFacts {
   readonly diskFreeBytes?: number | undefined;
   readonly inotifyInstances?: number | undefined;
   readonly inotifyWatches?: number | undefined;
-  /** Whether frames on bridges pass the kernel's rules (module br_netfilter). */
+  /** Whether bridged traffic passes through netfilter (the br_netfilter module). */
   readonly filtersBridges?: boolean | undefined;
-  /** Those of `MODULES` that are neither part of the kernel nor installed. */
+  /** The entries of `MODULES` that are neither built into the kernel nor installed. */
   readonly missingModules?: readonly string[] | undefined;
 }
 
@@ -85,7 +85,7 @@ export const MODULES = [
   'nft_fib_ipv4',
 ];
 
-/** `wrong` keeps a lab from working, `warning` a part of it, and `note` is worth knowing. */
+/** `wrong` prevents a lab from working, `warning` affects a part of it, and `note` is informational. */
 export type Level = 'ok' | 'note' | 'warning' | 'wrong';
 
 export interface Row {

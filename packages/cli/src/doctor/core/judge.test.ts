@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { type EngineAnswers, hidePassword, type Host, readEngine, socketOf } from '@kubelab/lab/plan';
-import { answers, ENGINES, FEDORA, failing, GIB, MAC, rootless, UBUNTU, WSL2 } from '../testing/machines.ts';
+import { answers, ENGINES, failing, FEDORA, GIB, MAC, rootless, UBUNTU, WSL2 } from '../testing/machines.ts';
 import type { Facts, KernelFacts, Level } from './facts.ts';
 import { judge } from './judge.ts';
 import { renderRows } from './render.ts';
@@ -45,7 +45,7 @@ const NO_ENGINE = { nodes: 'wrong', engine: 'wrong' } as const;
 const ROOTLESS = { rootless: 'note', routes: 'note' } as const;
 const ids = (count: number, hasTools = true) => ({ subordinateIds: { count, hasTools, firstFree: 165_536 } });
 
-/** The machine, all its rows that are not `ok`, and what has to be said. */
+/** The machine, its rows that are not `ok`, and the expected messages. */
 const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>, RegExp])[] = [
   ['Ubuntu with Docker has no fault', ubuntu({}), {}, /Docker 28\.3\.3, rootful/],
   ['Docker 29.2 takes the client of the image', machine(ENGINES.docker29), {}, /Docker 29\.2\.1/],
@@ -291,13 +291,13 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
   ],
   [
     'a VPN gives Compose its MTU',
-    ubuntu({ wayOut: { device: 'wg0', mtu: 1420 } }),
+    ubuntu({ uplink: { device: 'wg0', mtu: 1420 } }),
     { mtu: 'note' },
     /1420 on wg0.*KUBELAB_MTU=1420/s,
   ],
   [
     'a lab from before the VPN is to be started again',
-    ubuntu({ wayOut: { device: 'wg0', mtu: 1420 }, labMtu: 1500 }),
+    ubuntu({ uplink: { device: 'wg0', mtu: 1420 }, labMtu: 1500 }),
     { mtu: 'warning' },
     /kubelab stop/,
   ],
@@ -337,11 +337,11 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
   ['certificates that expire soon', ubuntu(daysLeft(20, 3000)), { certs: 'warning' }, /kubelab start/],
   ['expired certificates', ubuntu(daysLeft(-1, 3000)), { certs: 'wrong' }, /expired.*kubelab start/s],
   ['an authority that expires soon', ubuntu(daysLeft(300, 5)), { certs: 'warning' }, /cannot renew/],
-  ['large frames are no fault', ubuntu({ wayOut: { device: 'ens5', mtu: 9001 } }), {}, /9001 on ens5/],
+  ['large frames are no fault', ubuntu({ uplink: { device: 'ens5', mtu: 9001 } }), {}, /9001 on ens5/],
   ['an old kubectl is worth a note', ubuntu({ kubectl: 'v1.20.2' }), { kubectl: 'note' }, /install kubectl/],
 ];
 
-suite('machines, as their documents describe them', () => {
+suite('simulated machines', () => {
   for (const [title, facts, levels, said] of cases) {
     test(title, () => {
       const rows = judge(facts);
@@ -355,7 +355,7 @@ suite('machines, as their documents describe them', () => {
   }
 });
 
-test("the engine's socket is the context's on this machine, and the usual one in a virtual machine", () => {
+test("a local engine's socket comes from the Docker context, and a virtual machine's is the default one", () => {
   const socket = (said: EngineAnswers, host = UBUNTU) => socketOf(readEngine(said, host));
   assert.equal(socket(ENGINES.rootless), '/run/user/1000/docker.sock');
   assert.equal(socket(ENGINES.desktopOnLinux), '/var/run/docker.sock');
@@ -363,7 +363,7 @@ test("the engine's socket is the context's on this machine, and the usual one in
   assert.equal(socket(ENGINES.colima, FEDORA), '/var/run/docker.sock');
 });
 
-test('a login is hidden, whatever it contains', () => {
+test('credentials in a URL are hidden, whatever characters they contain', () => {
   assert.equal(hidePassword('http://me:p@ss/w:rd@proxy:3128/'), 'http://***@proxy:3128/');
   assert.equal(hidePassword('me:a://b@proxy:3128'), '***@proxy:3128');
   assert.equal(hidePassword('socks5h://token@proxy'), 'socks5h://***@proxy');

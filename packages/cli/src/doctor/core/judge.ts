@@ -12,7 +12,7 @@ import { firewall, mtu, ports, proxy, routes } from './network-rows.ts';
 import { rootless, subids } from './rootless-rows.ts';
 import { buildx, clock, compose, engine, kubectl } from './tool-rows.ts';
 
-/** A check returns nothing if its subject does not concern this machine. */
+/** A check returns undefined if it does not apply to this machine. */
 type Check = (facts: Facts, driver: DriverCapabilities) => Verdict | undefined;
 
 const FOR_ALL: Readonly<Record<string, Check>> = {
@@ -41,7 +41,7 @@ const FOR_REAL_NODES: Readonly<Record<string, Check>> = {
   wsl,
 };
 
-/** What the machine has, what is wrong with it and how to fix that. Pure. */
+/** Runs all checks on the facts, and returns each result with its problem and fix. Pure. */
 export function judge(facts: Facts): Row[] {
   const driver = describeDriver(facts.driver ?? bestDriver(facts));
   const checks = { ...FOR_ALL, ...(wantsHollowNodes(facts) ? {} : FOR_REAL_NODES) };
@@ -55,7 +55,7 @@ function refusal({ engine, triesAnyEngine }: Facts): Obstacle | undefined {
   return triesAnyEngine === true ? undefined : refusalOf(engine);
 }
 
-/** The driver that `up` chooses. It does not pass over an engine that it refuses. */
+/** The driver that `up` would choose. An unsupported engine does not make it fall back to another driver. */
 function bestDriver({ engine, netns }: Facts): DriverName {
   if (engine.state === 'running' || engine.state === 'podman') return 'docker';
   return netns.ok || netns.missing !== undefined ? 'netns' : 'hollow';

@@ -55,7 +55,7 @@ export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | un
   return { level: 'wrong', found, problem, mend: 'run "sudo sysctl -w net.ipv4.ip_forward=1"' };
 }
 
-/** Judges the proxy that nodes will get, which is not always the one that the machine uses. */
+/** Checks the proxy that nodes will use, which is not always the one that the machine uses. */
 export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: DriverCapabilities): Verdict {
   const info = engine.state === 'running' ? engine.info : {};
   const ofEngine = info.HttpsProxy || info.HttpProxy || undefined;
@@ -103,12 +103,12 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
 }
 
 export function mtu(
-  { wayOut, engineMtu = USUAL_MTU, labMtu, nameFlag = '' }: Facts,
+  { uplink, engineMtu = USUAL_MTU, labMtu, nameFlag = '' }: Facts,
   driver: DriverCapabilities,
 ): Verdict | undefined {
-  const smallest = Math.min(wayOut?.mtu ?? USUAL_MTU, engineMtu);
-  const ofEngine = smallest < (wayOut?.mtu ?? USUAL_MTU) && smallest < USUAL_MTU;
-  const found = ofEngine ? `${engineMtu} in the engine` : wayOut && `${wayOut.mtu} on ${wayOut.device}`;
+  const smallest = Math.min(uplink?.mtu ?? USUAL_MTU, engineMtu);
+  const ofEngine = smallest < (uplink?.mtu ?? USUAL_MTU) && smallest < USUAL_MTU;
+  const found = ofEngine ? `${engineMtu} in the engine` : uplink && `${uplink.mtu} on ${uplink.device}`;
   if (found === undefined) return undefined;
   if (smallest >= USUAL_MTU || !driver.needsEngine) return fine(found);
   if (labMtu !== undefined && labMtu > smallest) {

@@ -13,7 +13,7 @@ const MODES: Readonly<Record<EngineMode, string>> = {
   remote: 'remote',
   windows: 'for Windows containers',
 };
-/** The first engine that knows cgroup v2. */
+/** The first Docker version that supports cgroup v2. */
 const ENGINE_MIN = '20.10';
 /** The newest API that the client in kubelab's image speaks: that of Docker 26.1 in Debian 13. */
 const IMAGE_CLIENT_API = '1.45';
@@ -21,7 +21,7 @@ const IMAGE_CLIENT_API = '1.45';
 const COMPOSE_MIN = '1.29';
 const CLOCK_SKEW_MAX_MS = 30_000;
 
-/** The first two numbers of a version, as one that can be compared. */
+/** Converts the major and minor version to one number for comparison. */
 function rank(version: string): number {
   const [, major = 0, minor = 0] = /(\d+)\.(\d+)/.exec(version) ?? [];
   return Number(major) * 1000 + Number(minor);
@@ -29,7 +29,7 @@ function rank(version: string): number {
 
 export function engine(facts: Facts, driver: DriverCapabilities): Verdict {
   const { engine } = facts;
-  // Labs of the other drivers do without an engine.
+  // The other drivers need no container engine.
   const isNeeded = !driver.usesHostPrograms && !wantsHollowNodes(facts);
   const isTried = facts.triesAnyEngine === true && refusalOf(engine) !== undefined;
   const level = isNeeded ? (isTried ? 'warning' : 'wrong') : 'note';

@@ -1,6 +1,6 @@
 /**
- * What `docker` says on machines that these tests do not run on. None of it was recorded here: it is written from the documents and
- * sources of Docker, podman, colima and WSL, and from outputs in their public bug reports.
+ * Simulated output of `docker` on other kinds of machines. It was not recorded, but written from the documentation, sources and public bug
+ * reports of Docker, podman, colima and WSL.
  */
 import type { EngineAnswers, EngineInfo, Host } from '@kubelab/lab/plan';
 

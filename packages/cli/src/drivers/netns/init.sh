@@ -1,3 +1,3 @@
 #!/bin/sh
-# A supervisor of an earlier version that still runs starts its nodes by this path.
+# A running supervisor from an earlier version starts its nodes through this path.
 exec sh "$(dirname "$0")/../../../../lab/src/drivers/netns/init.sh" "$@"

@@ -23,7 +23,7 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   build: 'kubelab does not use node images',
   completion: "it is only available for kubelab's own commands",
 };
-/** Before the command is known, every other flag is assumed to have a value. */
+/** Until the command is known, all flags except these are assumed to take a value. */
 const WITHOUT_VALUE = ['-q', '--quiet', '-h', '--help', '--version'];
 
 export function isCommand(path: string): path is CommandName {

@@ -29,7 +29,7 @@ const internal = {
 } as const;
 const nodes = { type: 'list', description: 'load only into these nodes, separated by commas' } as const;
 
-/** By the words that select them. */
+/** The key is the command as it is typed. */
 export const KIND_COMMANDS = {
   'create cluster': {
     summary: 'Creates a cluster and waits until it is ready',

@@ -62,7 +62,7 @@ suite("kind's command line", () => {
       assert.throws(() => call(line), { message }, line);
   });
 
-  test('--quiet counts even if the rest is wrong, and help works for commands and groups', () => {
+  test('--quiet applies even to an invalid command line, and help works for commands and groups', () => {
     assert.deepEqual([['foo', '-q'], ['version'], ['-q=false']].map(isQuiet), [true, false, false]);
     assert.deepEqual(call('help get nodes'), call('get nodes -h'));
     assert.match(helpOf('get'), /get clusters.*\n.*get nodes.*\n.*get kubeconfig/);
@@ -82,7 +82,7 @@ suite("kind's names", () => {
     assert.deepEqual(nodeNamesOf(longest, ['control-plane']), [`${longest}-control-plane`]);
   });
 
-  test('every name that kind accepts gives a lab and nodes of its own', () => {
+  test('every name that kind accepts maps to a unique lab name and valid node names', () => {
     const long = [17, 18, 49, 50, 51, 300].map((length) => 'a'.repeat(length));
     const names = [
       'kind',
@@ -111,7 +111,7 @@ suite("kind's names", () => {
     assert.deepEqual(labs.slice(0, 2), ['kind-kind', 'kind-1']);
   });
 
-  test('the flag takes precedence over the variable, and that over the file', () => {
+  test('the flag takes precedence over the variable, and the variable over the file', () => {
     const env = { KIND_CLUSTER_NAME: 'env' };
     assert.equal(clusterNameOf('flag', env, 'file'), 'flag');
     assert.equal(clusterNameOf(undefined, env, 'file'), 'env');
@@ -135,7 +135,7 @@ suite('the lab of a cluster', () => {
     }
   });
 
-  test('what cannot be honoured gets one warning', () => {
+  test('each unsupported setting gets one warning', () => {
     const { notices } = labOf(
       'nodes: [{image: a}, {role: worker, image: a}]',
       { name: 'a'.repeat(50), image: 'kindest/node:v1.29.0' },
@@ -147,14 +147,14 @@ suite('the lab of a cluster', () => {
     );
   });
 
-  test('variables choose the driver', () => {
+  test('environment variables select the driver', () => {
     const provider = { KIND_EXPERIMENTAL_PROVIDER: 'docker' };
     assert.equal(labOf('{}', {}, provider).driver, 'docker');
     assert.equal(labOf('{}', {}, { ...provider, KUBELAB_KIND_DRIVER: 'hollow' }).driver, 'hollow');
     assert.throws(() => labOf('{}', {}, { KUBELAB_KIND_DRIVER: 'holow' }), /invalid KUBELAB_KIND_DRIVER/);
   });
 
-  test('what kind rejects is rejected', () => {
+  test('configurations that kind rejects are rejected', () => {
     assert.throws(() => labOf('name: A_b'), /'A_b' is not a valid cluster name/);
     assert.throws(() => labOf('nodes: [{role: worker}]'), /at least one control-plane node/);
     assert.throws(() => requireKindFormat({ kind: 'Cluster' }, 'file'), /unknown apiVersion/);

@@ -4,8 +4,8 @@ import type { DriverLab } from '@kubelab/lab';
 import { membersOf, pageUrl } from '@kubelab/lab/plan';
 import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 
-/** The page's address with a new access key. Undefined if the lab has no dashboard. */
-export async function pageAddress({ folder, plan }: DriverLab): Promise<string | undefined> {
+/** The dashboard's URL with a new access key. Undefined if the lab has no dashboard. */
+export async function dashboardUrl({ folder, plan }: DriverLab): Promise<string | undefined> {
   const member = membersOf(plan, 'dashboard')[0];
   if (member === undefined) return undefined;
   const identity = await readFile(join(folder.config(member.name), 'pki/dashboard.key'), 'utf8');
