@@ -8,15 +8,15 @@ type Fields = Readonly<Record<string, unknown>>;
 export interface ConfigKind {
   readonly kind: string;
   readonly flags: FlagSpecs;
-  /** The flags of fields whose names differ in more than their case, by path: `clientConnection.kubeconfig`. */
+  /** Maps field paths, such as `clientConnection.kubeconfig`, to flags whose names cannot be derived from the field's name. */
   readonly renamed: Readonly<Record<string, string>>;
-  /** By flag: turns a value into the flag's text or words. Without an entry, a map becomes `key=value` words. */
+  /** Functions that convert a field's value to its flag's text or list. By default, a map becomes a list of `key=value` items. */
   readonly converted?: Readonly<Record<string, (value: never) => unknown>>;
   /** Throws for settings that must not be ignored. */
   readonly check?: (config: Fields) => void;
 }
 
-/** A file without a `kind` has the names of flags as its keys. Of one with a kind, the fields are read for which there are flags. */
+/** In a file without a `kind`, the keys are flag names. In a file with a `kind`, only the fields that correspond to flags are read. */
 export function configReader({
   kind,
   flags,
@@ -49,14 +49,14 @@ export function configReader({
 }
 
 function parsed(text: string): Fields {
-  // Most processes start without a file, and need not load the library.
+  // Loaded on demand, because most processes start without a file.
   const { parse } = createRequire(import.meta.url)('yaml') as typeof Yaml;
   const config: unknown = parse(text, { logLevel: 'error' }) ?? {};
   if (!isMap(config)) throw new Error('it must be a map of fields');
   return config;
 }
 
-/** kubeadm writes the zero value of each field that is to have its default. */
+/** kubeadm writes a zero value for each field that should keep its default. */
 function isUnset(value: unknown): boolean {
   return value === '' || value === 0 || value === '0s';
 }

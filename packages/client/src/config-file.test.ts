@@ -25,6 +25,6 @@ for (const [what, bytes] of [
   });
 }
 
-test('two configurations in one file are refused with the reason', async () => {
+test('a file with two configurations is rejected with the reason', async () => {
   await assert.rejects(parseConfig('a: 1\n---\nb: 2\n'), /holds 2 documents/);
 });

@@ -16,7 +16,7 @@ export async function parseConfig(text: string): Promise<unknown> {
   const content = text.startsWith('\uFEFF') ? text.slice(1) : text;
   if (content.trimStart().startsWith('{')) return JSON.parse(content) as unknown;
   const { parseAllDocuments } = await import('yaml');
-  // kubectl takes the last of a doubled key.
+  // Like kubectl, use the last value of a duplicate key.
   const documents = parseAllDocuments(content, { uniqueKeys: false }) as {
     toJS(): unknown;
     errors: Error[];

@@ -4,9 +4,9 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 
-/** As long as client-go keeps the content of a token file. */
+/** The time for which client-go caches a token file. */
 const FILE_TTL_MS = 60_000;
-/** A credential is renewed this long before it expires, so that it does not expire on its way. */
+/** A credential is renewed this long before it expires, so that it does not expire during a request. */
 const EARLY_MS = 10_000;
 const EXEC_TIMEOUT_MS = 60_000;
 const OUTPUT_BYTES_MAX = 1 << 20;
@@ -44,7 +44,7 @@ export function tokenOfFile(file: string, clock: Clock): () => Promise<string | 
   };
 }
 
-/** Runs the program now and whenever its credential has expired; requests that come meanwhile wait for the same run. */
+/** Runs the program now and whenever its credential has expired. Concurrent requests share one run. */
 export function credentialOfProgram(
   exec: ExecConfig,
   { folder, cluster, clock }: { readonly folder: string; readonly cluster: object; readonly clock: Clock },
@@ -65,7 +65,7 @@ async function run(exec: ExecConfig, folder: string, cluster: object): Promise<E
   if (!apiVersion.startsWith(`${API_GROUP}/`)) throw new Error(`exec: apiVersion must be of ${API_GROUP}`);
   const spec = { interactive: false, ...(provideClusterInfo === true ? { cluster } : {}) };
   const info = { apiVersion, kind: 'ExecCredential', spec };
-  // A name with a slash is a file beside the kubeconfig; any other is looked up in PATH.
+  // A name with a slash is relative to the kubeconfig. Other names are looked up in PATH.
   const program = command.includes('/') ? path.resolve(folder, command) : command;
   const environment = {
     ...process.env,

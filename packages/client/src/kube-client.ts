@@ -20,12 +20,12 @@ import type {
 
 const CALL_TIMEOUT_MS = 10_000;
 const LIST_TIMEOUT_MS = 30_000;
-/** A server that takes longer to say that it is ready is too busy for more clients. */
+/** A server whose readiness check takes longer than this is too busy for more clients. */
 const READY_TIMEOUT_MS = 2_000;
 const CLOSED = 'the client was closed';
 const NO_BODY = new Uint8Array(0);
 const FIELD_MANAGER_MAX = 128;
-/** API servers keep no steps for Events and Leases, and none for tokens, which are not stored. */
+/** API servers do not trace writes of Events and Leases, or token requests, which are not stored. */
 const UNTRACED =
   /^\/api\/v1\/namespaces\/[^/]+\/(events|serviceaccounts\/[^/]+\/token)\b|^\/apis\/coordination\./;
 
@@ -119,7 +119,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     const query = options.rawQuery ?? queryString(options.query ?? {});
     const contentType = options.contentType ?? (body.length > 0 ? 'application/json' : '');
     const closedBefore = closings;
-    // A call that is tried again after `close` would open a connection that nobody closes.
+    // A retry after `close` would open a connection that is never closed.
     const unlessClosed: typeof transportTo = (server) =>
       closings === closedBefore ? transportTo(server) : Promise.reject(new Error(CLOSED));
     const send = (trace?: string) =>
@@ -207,7 +207,7 @@ async function openTransport(url: string, config: ClientConfig): Promise<Transpo
   return (await import('./transport/rest.ts')).restTransport(url, config);
 }
 
-/** In a function, because the compiler assumes that a property does not change after it was checked. */
+/** This is a function because the compiler assumes that a property does not change after it has been checked. */
 function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }

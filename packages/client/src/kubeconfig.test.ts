@@ -25,7 +25,7 @@ clusters: [{name: lab, cluster: {${cluster}}}]
 users: [{name: me, user: {${user}}}]
 `;
 
-test('inline data and the server of the current context', async () => {
+test('reads inline data and the server of the current context', async () => {
   const cluster = `server: "https://lb:6443", certificate-authority-data: ${b64('CA')}, tls-server-name: lab`;
   const user = `client-certificate-data: ${b64('CERT')}, client-key-data: ${b64('KEY')}`;
   assert.deepEqual(await load(yaml(cluster, user)), {
@@ -39,7 +39,7 @@ test('inline data and the server of the current context', async () => {
   });
 });
 
-test('files beside it, a token file, and servers given on the command line', async () => {
+test('reads relative files and a token file, and accepts servers from the command line', async () => {
   await writeFile(path.join(folder, 'ca.crt'), 'CA');
   await writeFile(path.join(folder, 'token'), 'T\n');
   const text = yaml('server: "https://lb:6443", certificate-authority: ca.crt', 'tokenFile: token');
@@ -50,7 +50,7 @@ test('files beside it, a token file, and servers given on the command line', asy
   );
 });
 
-test('a program gives the token, and again when it has expired', async () => {
+test('an exec plugin provides the token, and runs again when the token has expired', async () => {
   const program = path.join(folder, 'login.sh');
   const count = path.join(folder, 'count');
   const version = 'client.authentication.k8s.io/v1';
@@ -67,7 +67,7 @@ test('a program gives the token, and again when it has expired', async () => {
   await assert.rejects(load(yaml('server: "https://x"', missing)), /no-such-program not found\ninstall it/);
 });
 
-test('"as" becomes the headers of impersonation', async () => {
+test('"as" is converted to impersonation headers', async () => {
   const user = 'token: t, as: jane, as-groups: [dev, ops], as-user-extra: {scopes: [a]}';
   assert.deepEqual((await load(yaml('server: "https://x"', user))).headers, {
     'Impersonate-User': 'jane',
@@ -78,7 +78,7 @@ test('"as" becomes the headers of impersonation', async () => {
     await assert.rejects(load(yaml(`server: "${server}"`, user)), /takes an https:\/\/ server/);
 });
 
-test('the id token of the provider oidc is the token, and other providers are named', async () => {
+test("the oidc provider's ID token is used, and other providers are rejected by name", async () => {
   const oidc = (config: string) => `auth-provider: {name: oidc, config: ${config}}`;
   assert.equal((await load(yaml('server: "https://x"', oidc('{id-token: t}')))).token, 't');
   await assert.rejects(load(yaml('server: "https://x"', oidc('{}'))), /has no id-token/);
@@ -101,7 +101,7 @@ for (const [name, text, message] of [
     /not supported/,
   ],
 ] as const) {
-  test(`refuses ${name}, saying which file`, async () => {
+  test(`rejects ${name} and names the file`, async () => {
     await assert.rejects(
       load(text),
       (error: Error) => message.test(error.message) && error.message.includes(folder),

@@ -52,7 +52,7 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
   const user = config.users?.find(({ name }) => name === context.user)?.user ?? {};
   if (cluster['insecure-skip-tls-verify'] === true) throw wrong('insecure-skip-tls-verify is not supported');
 
-  // Kubernetes' own clients know no other provider any more.
+  // Kubernetes' own clients no longer support any other provider.
   const provider = user['auth-provider'];
   if (provider !== undefined && provider.name !== 'oidc')
     throw wrong(`no Auth Provider found for name "${provider.name}"`);
@@ -82,7 +82,7 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
     user.exec === undefined
       ? undefined
       : credentialOfProgram(user.exec, { folder, cluster: execCluster, clock: realClock });
-  // A certificate is read once: it belongs to connections that stay open.
+  // The certificate is only read once, because it is tied to long-lived connections.
   const first = await credentialOf?.();
   const tokenFile = user.tokenFile === undefined ? undefined : path.resolve(folder, user.tokenFile);
   const ofFile =

@@ -17,7 +17,7 @@ import { done, type Result } from './types.ts';
 
 const runtime = { random: seededRandom(1), log: silentLogger };
 
-/** A controller of ConfigMaps. `passes` has the key of each pass, and the revisions that it knows when it has waited for a while. */
+/** A ConfigMap controller. `passes` records each pass's key and the causes that it sees after a short delay. */
 async function startController(results: (() => Result)[] = []) {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });
@@ -62,7 +62,7 @@ async function startController(results: (() => Result)[] = []) {
   return { clock, passes, afterwards, write };
 }
 
-test('CAUSE-1 passes at the same time know the events of their own keys, and what outlives a pass knows none', async () => {
+test('CAUSE-1 concurrent passes see only their own causes, and code that outlives a pass sees none', async () => {
   const { clock, passes, afterwards, write } = await startController();
   const [a1, b1, a2, a3] = [await write('a'), await write('b'), await write('a'), await write('a')];
   await clock.advance(1000);
@@ -70,7 +70,7 @@ test('CAUSE-1 passes at the same time know the events of their own keys, and wha
   assert.deepEqual(afterwards, ['', '', '']);
 });
 
-test('a pass that is repeated keeps its causes, and a delayed one only until another event comes', async () => {
+test('a retried pass keeps its causes, and a delayed one keeps them until the next event', async () => {
   const fail = () => {
     throw errors.conflict(ConfigMap, 'a');
   };
@@ -86,7 +86,7 @@ test('a pass that is repeated keeps its causes, and a delayed one only until ano
   );
 });
 
-test('of too many causes the first and the newest stay', () => {
+test('if there are too many causes, the first and the newest are kept', () => {
   const causes = Array.from({ length: 20 }, (_, index) => [{ revision: index + 1 }]).reduce((all, one) => [
     ...joinCauses(all, one),
   ]);
@@ -96,7 +96,7 @@ test('of too many causes the first and the newest stay', () => {
   );
 });
 
-test('writes carry the header, and work goes once with a write of its own object, in ASCII and within the limit', async (t) => {
+test('writes carry an ASCII trace header of limited size, and work is sent once with a write of its object', async (t) => {
   const headers: (string | undefined)[] = [];
   const server = http.createServer((request, response) => {
     headers.push(request.headers[TRACE_HEADER] as string | undefined);

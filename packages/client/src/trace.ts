@@ -1,5 +1,5 @@
 /**
- * Carries the causes of a request along: the reflector names the revision of the event that it hands on, a controller keeps it with the
+ * Propagates the causes of a request: the reflector provides the revision of the event that it delivers, a controller keeps it with the
  * queued key, and the client puts it into a header of the writes of that pass (docs/trace.md).
  * Invariants
  *   CAUSE-1  the writes of a pass name the events that queued its key, and no events of another key
@@ -8,18 +8,18 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Cause, TRACE_LIMITS, type TraceNote, type Work } from '@kubelab/api/trace';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 
-/** Node hands its value on to every callback and promise that the code makes, so members that share a process do not meet here. */
+/** Node propagates the value to callbacks and promises, so components that share a process do not interfere with each other. */
 const running = new AsyncLocalStorage<Origin>();
 
 export const NO_CAUSES: readonly Cause[] = [];
 
-/** Who acts, and because of which writes. */
+/** The component that is acting, and the writes that triggered it. */
 export class Origin {
   readonly #by: string;
   causes: readonly Cause[];
-  /** The path of the object that the work is about. */
+  /** The API path of the object being processed. */
   readonly #path: string | undefined;
-  /** It travels with the next write of that object, and so costs no request of its own. */
+  /** Sent along with the object's next write, so it needs no extra request. */
   #work: readonly Work[] = [];
 
   constructor(by: string, causes: readonly Cause[], path?: string) {
@@ -28,7 +28,7 @@ export class Origin {
     this.#path = path;
   }
 
-  /** The origin of the code that is running, if that is a component's. */
+  /** The origin of the running code, if that code belongs to a component. */
   static current(): Origin | undefined {
     const origin = running.getStore();
     return origin === undefined || origin.#by === '' ? undefined : origin;
@@ -42,12 +42,12 @@ export class Origin {
     origin.causes = NO_CAUSES;
   }
 
-  /** The writes of this code, now or later, have this origin. */
+  /** Attributes all writes of `act`, including asynchronous ones, to this origin. */
   run<T>(code: () => T): T {
     return running.run(this, code);
   }
 
-  /** Work for the earlier causes that no write has carried yet is dropped. */
+  /** Switches to new causes, and drops any recorded work that has not been sent yet. */
   follow(causes: readonly Cause[]): void {
     this.causes = causes;
     this.#work = [];
@@ -70,12 +70,12 @@ export class Origin {
   }
 }
 
-/** In a handler of an informer, this is the write that the handler is called for. */
+/** In an informer's handler, this is the write that triggered the handler. */
 export function currentCauses(): readonly Cause[] {
   return running.getStore()?.causes ?? NO_CAUSES;
 }
 
-/** Beyond the limit the first cause stays, which is usually the user's own write, and the newest ones. */
+/** If there are too many causes, keeps the first, which is usually the user's own write, and the newest. */
 export function joinCauses(known: readonly Cause[] | undefined, more: readonly Cause[]): readonly Cause[] {
   if (known === undefined || known.length === 0) return more;
   const all = [
@@ -85,7 +85,7 @@ export function joinCauses(known: readonly Cause[] | undefined, more: readonly C
   return all.toSpliced(1, all.length - TRACE_LIMITS.causes);
 }
 
-/** Runs `act`, and notes it as work of the running origin, whether it succeeds or not. */
+/** Runs `act` and records it as work of the current origin, even if it fails. */
 export async function traced<T>(
   clock: Clock,
   what: string,

@@ -57,7 +57,7 @@ export interface DeleteOptions {
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string } | undefined;
 }
 
-/** The place of an object. `namespace` is absent for cluster-scoped objects. */
+/** Identifies an object. `namespace` is absent for cluster-scoped objects. */
 export interface ObjectRef {
   readonly name: string;
   readonly namespace?: string | undefined;
@@ -142,7 +142,7 @@ export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
   /**
-   * Returns at once, without reporting errors. A repeated event increases the count of an existing object (`count`, `lastTimestamp`)
+   * Returns immediately, without reporting errors. A repeated event increases the count of an existing object (`count`, `lastTimestamp`)
    * instead of creating another.
    */
   event(
@@ -163,7 +163,7 @@ export interface EventRecorder {
 /** The result of a `reconcile` pass: done, or another pass after some time. */
 export interface Result {
   readonly requeueAfterMs?: number;
-  /** The key gets no pass for this time. Changes meanwhile lead to one pass afterwards. */
+  /** The minimum delay before the key's next pass. Changes during the delay are handled in one pass afterwards. */
   readonly restMs?: number;
 }
 export const done: Result = {};
@@ -175,17 +175,17 @@ export interface ReconcileContext {
 
 export interface ControllerSpec {
   readonly name: string;
-  /** Number of passes at the same time. One key is never in two passes. */
+  /** The number of concurrent passes. A key is never processed by two workers at once. */
   readonly workers: number;
   /** Called once before the informers start, to register handlers. `enqueue` adds a key to the queue. */
   watch(enqueue: (key: ObjectKey, afterMs?: number) => void): void;
   /**
    * Brings the cluster one step closer to the state that the object under `key` describes. A pass only gets the key: not what has changed,
-   * nor how often. So each pass decides by the present state alone, and repeating a pass does no harm:
+   * nor how often. So each pass decides by the current state alone, and repeating a pass does no harm:
    *
    *     async reconcile(key) {
    *       const job = jobs.get(key); // from the cache, read-only; it may lag behind
-   *       if (job === undefined) return done; // deleted: nothing to keep any more
+   *       if (job === undefined) return done; // deleted: nothing to do
    *       const leftMs = endsAtMs(job) - clock.now();
    *       if (leftMs > 0) return { requeueAfterMs: leftMs }; // not yet: come back then
    *       await client.delete(Job, refOf(job), { preconditions: { uid: job.metadata.uid } });
@@ -235,7 +235,7 @@ export interface LeaderElectionOptions {
   /** Records events about changes of the leader on the lease, as upstream does. */
   readonly events?: EventRecorder;
   onStartedLeading(signal: AbortSignal): void;
-  /** Called when the lease was lost or given up. The process should then end (crash-only). */
+  /** Called when the lease was lost or given up. The process should then exit. */
   onStoppedLeading(): void;
 }
 
@@ -251,7 +251,7 @@ export interface ClientConfig {
   readonly token?: string | undefined;
   /** Returns the token for a request if it changes with time. It is used instead of `token`. */
   readonly freshToken?: (() => Promise<string | undefined>) | undefined;
-  /** Whom to act as: `Impersonate-User` and the like. REST only. */
+  /** Extra headers such as `Impersonate-User`. REST only. */
   readonly headers?: Readonly<Record<string, string | string[]>> | undefined;
   /** The name to verify in the server's certificate, if it is not the host of the URL. */
   readonly serverName?: string | undefined;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AdaptiveWait } from './adaptive-wait.ts';
 
-/** Returns how many of `calls` may block, if each takes `ms`. */
+/** Returns how many of the calls are allowed to block if each takes `ms`. */
 function waitedFor(patience: AdaptiveWait, calls: number, ms: number): number {
   let count = 0;
   for (let i = 0; i < calls; i++) {
@@ -13,7 +13,7 @@ function waitedFor(patience: AdaptiveWait, calls: number, ms: number): number {
   return count;
 }
 
-test('a quick disk is always waited for, and a slow answer now and then changes nothing', () => {
+test('calls to a fast disk always block, despite an occasional slow response', () => {
   const patience = new AdaptiveWait(0.5);
   for (let i = 0; i < 100; i++) {
     assert.equal(waitedFor(patience, 10, 0.08), 10);
@@ -21,7 +21,7 @@ test('a quick disk is always waited for, and a slow answer now and then changes 
   }
 });
 
-test('a slow disk is waited for ever more rarely, until it is quick again', () => {
+test('calls to a slow disk block less and less often, until it is fast again', () => {
   const patience = new AdaptiveWait(0.5);
   assert.ok(waitedFor(patience, 20_000, 10) < 100);
   while (!patience.mayBlock());

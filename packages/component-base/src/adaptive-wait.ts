@@ -1,14 +1,13 @@
 import { isTuned } from './tuning.ts';
 
-/** This many more slow calls than quick ones mean a slow disk; a single slow call now and then does not. */
+/** The disk counts as slow when slow calls outnumber fast ones by this much, so an occasional slow call is ignored. */
 const SLOW_COUNT_MAX = 4;
 const SKIPPED_MIN = 8;
 const SKIPPED_MAX = 256;
 
 /**
- * Decides whether a call may block the thread: yes, as long as such calls mostly take microseconds. After slow calls, blocking is tried
- * again only after some calls in another thread, and more of them each time it is still slow: a disk of 10 ms per write blocks one call in
- * 250.
+ * Decides whether a call may block the thread, which is allowed as long as such calls mostly take microseconds. After slow calls, blocking
+ * is retried with exponential backoff: on a disk that takes 10 ms per write, only one call in 250 blocks.
  */
 export class AdaptiveWait {
   readonly #quickMs: number;

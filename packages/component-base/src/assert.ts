@@ -1,4 +1,4 @@
-/** A broken invariant is a bug in kubelab, never bad input: the process logs it once and ends. */
+/** A broken invariant is a bug in kubelab, never bad input. The process logs it once and exits. */
 export class AssertionError extends Error {
   readonly invariant: string;
   constructor(invariant: string, message?: string) {
@@ -10,7 +10,7 @@ export class AssertionError extends Error {
   }
 }
 
-/** Checks an invariant by its id (`RAFT-4`); on in production. */
+/** Checks an invariant, identified by an id such as `RAFT-4`. Assertions are also enabled in production. */
 export function assert(condition: boolean, invariant: string, message?: string): asserts condition {
   if (!condition) throw new AssertionError(invariant, message);
 }
@@ -20,7 +20,7 @@ export function unreachable(value: never): never {
   throw new AssertionError('EXHAUSTIVE', `unexpected ${JSON.stringify(value)}`);
 }
 
-/** The value, or a crash that says what was expected: for what the surrounding code has already established. */
+/** Asserts that a value is present and returns it. Use it where the surrounding code already guarantees that. */
 export function must<T>(value: T | undefined | null, what = 'a value'): T {
   if (value === undefined || value === null) throw new AssertionError('MUST', `${what} is missing`);
   return value;

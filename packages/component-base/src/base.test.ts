@@ -11,7 +11,7 @@ import { realDisk } from './real-disk.ts';
 import { FakeClock } from './testing/fake-clock.ts';
 
 suite('fake clock', () => {
-  test('timers run in the order they fall due, and time stands still between', async () => {
+  test('timers run in order of their due time, and time only moves when advanced', async () => {
     const clock = new FakeClock(0);
     const ran: string[] = [];
     clock.setTimer(20, () => ran.push(`b${clock.monotonic()}`));
@@ -24,7 +24,7 @@ suite('fake clock', () => {
     assert.equal(clock.pendingTimers, 0);
   });
 
-  test('sleep ends with its time, or with the signal', async () => {
+  test('sleep ends after its delay or when the signal is aborted', async () => {
     const clock = new FakeClock(0);
     let woke = false;
     void clock.sleep(10).then(() => (woke = true));
@@ -40,7 +40,7 @@ suite('fake clock', () => {
   });
 });
 
-suite('chance', () => {
+suite('random numbers', () => {
   test('the same seed gives the same sequence, uuids included', () => {
     const [a, b] = [seededRandom(7), seededRandom(7)];
     assert.deepEqual([a.float(), a.int(100), a.uuid()], [b.float(), b.int(100), b.uuid()]);
@@ -52,25 +52,25 @@ suite('chance', () => {
   });
 });
 
-suite('the rest of the base', () => {
-  test('a broken invariant names itself', () => {
+suite('utilities', () => {
+  test('a failed assertion names its invariant', () => {
     assert.throws(() => invariant(false, 'X-1', 'why'), new AssertionError('X-1', 'why'));
     assert.throws(() => must(undefined, 'the thing'), /the thing is missing/);
     assert.equal(must(0), 0);
   });
 
-  test('times are written as the API writes them', () => {
+  test('times are formatted as in the API', () => {
     assert.equal(rfc3339(1_700_000_000_123), '2023-11-14T22:13:20Z');
     assert.equal(rfc3339Micro(1_700_000_000_123), '2023-11-14T22:13:20.123000Z');
   });
 
-  test('a secret does not print', () => {
+  test('a secret is masked when printed', () => {
     const secret = new Secret('token');
     assert.equal(JSON.stringify({ secret }), '{"secret":"***"}');
     assert.equal(`${secret.toString()} ${secret.reveal()}`, '*** token');
   });
 
-  test('files are written, read back, cut and listed; what is missing is undefined, not an error', async () => {
+  test('files can be written, read, truncated and listed, and reading a missing file returns undefined', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'kubelab-disk-'));
     const path = join(folder, 'a');
     const file = await realDisk.open(path, { create: true });
@@ -91,7 +91,7 @@ suite('the rest of the base', () => {
   });
 });
 
-test('short periods meet at the same moments, and long ones keep their own', () => {
+test('short periods are aligned to the wall clock, and long ones are not', () => {
   const cases = [
     [7000, 1000],
     [7300, 1000],

@@ -33,13 +33,13 @@ function numbers(seed: number): (below: number) => number {
   };
 }
 
-test('what is written is there, and nothing else is changed, wherever and in whatever order', (t) => {
+test('writes at any position and in any order change only their own bytes', (t) => {
   const { writer, model, content, file } = fileOf(t, 'any');
   if (writer === undefined) return t.skip('no O_DIRECT here');
   const random = numbers(1);
   let end = 0;
   for (let i = 0; i < 600; i++) {
-    // Most writes follow the one before, as in a log.
+    // Most writes are sequential, as in a log.
     const position = random(5) === 0 ? random(SIZE - 9000) : end % (SIZE - 9000);
     const data = Buffer.alloc(1 + random(random(4) === 0 ? 9000 : 400), i);
     end = position + data.length;
@@ -53,7 +53,7 @@ test('what is written is there, and nothing else is changed, wherever and in wha
   assert.ok(content().equals(model));
 });
 
-test('what would make the file longer, or is too much, is left to others, and changes nothing', (t) => {
+test('a write that is too large or would extend the file is declined without changing anything', (t) => {
   const { writer, model, content } = fileOf(t, 'end');
   if (writer === undefined) return t.skip('no O_DIRECT here');
   assert.equal(writer.writeNow(SIZE - 10, Buffer.alloc(20, 1)), false);
@@ -64,11 +64,11 @@ test('what would make the file longer, or is too much, is left to others, and ch
   assert.deepEqual([...content().subarray(SIZE - 12)], [7, 7, ...Array.from({ length: 10 }, () => 1)]);
 });
 
-test('where it cannot be opened there is none', () => {
+test('opening returns undefined if the file cannot be opened', () => {
   assert.equal(BlockWriter.open(join(folder, 'absent')), undefined);
 });
 
-test('a file of the disk has what was written to it in any way', async () => {
+test('a file contains the data from every kind of write', async () => {
   const path = join(folder, 'disk');
   const disk = await realDisk.open(path, { create: true });
   await disk.preallocate(SIZE);

@@ -7,21 +7,21 @@ declare const WebAssembly: {
 
 /** The largest unit that disks and file systems require direct writes to be aligned to. */
 const BLOCK_BYTES = 4096;
-/** A log goes on writing behind its last write, so more is read than one write needs: each read costs as much as an unsynced write. */
+/** Logs are written sequentially, so this reads ahead. Each read costs as much as an unsynced write. */
 const READ_BYTES = 32 * 1024;
 /** Room for one write, including the rest of the blocks at both of its ends. */
 const ROOM_BYTES = 128 * 1024;
 const PAGE_BYTES = 64 * 1024;
 
 /**
- * Writes small pieces past the page cache (`O_DIRECT` with `O_DSYNC`), each durable when the call returns. That takes a fifth less time
- * than a synced write through the cache. A disk takes whole blocks only, so the bytes around a piece are written again; a stretch of the
- * file is kept in memory to provide them. Meant for writes that come one at a time: many together are quicker through the cache.
+ * Writes small amounts of data durably, bypassing the page cache (`O_DIRECT` with `O_DSYNC`). That is 20% faster than a synced write
+ * through the cache. Disks only accept whole blocks, so the surrounding bytes are rewritten from an in-memory copy of that part of the
+ * file. Use this for isolated writes; batches are faster through the cache.
  */
 export class BlockWriter {
   readonly #fd: number;
   readonly #memory: Uint8Array;
-  /** The position in the file at which the part in memory begins: always the start of a block. */
+  /** The file offset of the in-memory copy, which is always at a block boundary. */
   #at = 0;
   #length = 0;
 
@@ -34,7 +34,7 @@ export class BlockWriter {
   static open(path: string): BlockWriter | undefined {
     if (constants.O_DIRECT === undefined) return undefined;
     try {
-      // `O_DIRECT` needs memory that begins at a page boundary, which in JavaScript only a WebAssembly memory is known to do.
+      // `O_DIRECT` needs page-aligned memory, which in JavaScript only a WebAssembly memory is known to provide.
       const { buffer } = new WebAssembly.Memory({ initial: ROOM_BYTES / PAGE_BYTES });
       const fd = openSync(path, constants.O_RDWR | constants.O_DIRECT | constants.O_DSYNC);
       return new BlockWriter(fd, new Uint8Array(buffer));
@@ -43,14 +43,14 @@ export class BlockWriter {
     }
   }
 
-  /** To be called after the file was written to in another way, because the copy in memory is then outdated. */
+  /** Discards the in-memory copy. Call this after writing to the file in any other way. */
   forget(): void {
     this.#length = 0;
   }
 
   /**
-   * Returns false if the write was not done, or not completely, and has to be done in another way. That is always so for a write that would
-   * make the file longer.
+   * Returns false if the write failed or was incomplete, in which case the caller must write the data another way. Writes that would extend
+   * the file always return false.
    */
   writeNow(position: number, data: Uint8Array): boolean {
     const from = position - (position % BLOCK_BYTES);
@@ -89,7 +89,7 @@ export class BlockWriter {
 
 const wholeBlocks = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 
-/** Some file systems only refuse direct writes when they are made, or need larger blocks. */
+/** Some file systems only reject direct I/O at the first write, or need larger blocks. */
 function isRefusal(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EINVAL';
 }

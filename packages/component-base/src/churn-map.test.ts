@@ -7,7 +7,7 @@ fc.configureGlobal({ seed: 1 });
 
 const step = fc.record({ key: fc.nat(90), isAdded: fc.boolean() });
 
-test('it does what a Map does, in the same order', () => {
+test('behaves like a Map, including iteration order', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 1000 }), (steps) => {
       const map = new Map<number, number>();

@@ -1,4 +1,4 @@
-/** The Map is replaced once this many entries, plus its present size, have been added to it. */
+/** The Map is replaced once this many entries, plus its current size, have been added to it. */
 const ADDED_MIN = 64;
 
 /**

@@ -1,6 +1,6 @@
-/** Time as an interface, so that the simulator and tests can own it. Units: milliseconds. */
+/** An interface to time, so that the simulator and tests can control it. All values are in milliseconds. */
 export interface Clock {
-  /** Wall clock, ms since the epoch: for timestamps that people read, never for measuring. */
+  /** Wall-clock time since the epoch. Use it for timestamps, never for measuring durations. */
   now(): number;
   /** Monotonic ms: for deadlines and durations. */
   monotonic(): number;
@@ -24,13 +24,12 @@ export function rfc3339Micro(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 23)}000Z`;
 }
 
-/** Longer periods are those of large clusters, whose members must not all come at once. */
+/** Longer periods are not aligned. They are used in large clusters, where the load must be spread out. */
 const BEAT_MS_MAX = 1000;
 
 /**
- * The time until work with this period is due again: at the next multiple of the period on the wall clock. Members that renew their leases
- * at the same moment share the store's messages and writes, and wake the servers once. A timer may fire a little early, so a beat that is
- * very near counts as the present one.
+ * The time until the next multiple of the period on the wall clock. Components that renew their leases at the same moment share etcd's
+ * messages and disk writes, and wake the servers only once. A timer may fire slightly early, so a very close multiple is skipped.
  */
 export function msToBeat(nowMs: number, periodMs: number): number {
   if (periodMs > BEAT_MS_MAX) return periodMs;
@@ -38,7 +37,7 @@ export function msToBeat(nowMs: number, periodMs: number): number {
   return leftMs < periodMs / 20 ? leftMs + periodMs : leftMs;
 }
 
-/** `sleep` on any clock, built from its timer. */
+/** Implements `sleep` with any clock's timer. */
 export function sleepOn(
   clock: Pick<Clock, 'setTimer'>,
   delayMs: number,

@@ -22,7 +22,7 @@ function run(...argv: string[]): [code: number | null, stderr: string] {
   return [status, stderr];
 }
 
-test('a wrong flag gives one plain line and exit code 2, also if only the start finds it out', () => {
+test('an invalid flag prints one plain line and exits with code 2, even if it is only detected during startup', () => {
   assert.deepEqual(run('--mod=a'), [2, 'Error: unknown flag: --mod (did you mean --mode?)\n']);
   assert.deepEqual(run('--mode=a'), [2, "Error: --mode: unknown mode (see 'kubelab x --help')\n"]);
   assert.match(run('--key=/no/such').join(), /^2,Error: --key: ENOENT[^\n]+\n$/);

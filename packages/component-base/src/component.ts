@@ -8,8 +8,8 @@ import { freeCompilationsEarly, isTuned } from './tuning.ts';
 const STOP_TIMEOUT_MS = 30_000;
 
 /**
- * Gives a member a process of its own: `--help`, signals and exit codes (0 asked to end, 1 fatal, 2 usage).
- * Crash-only: an unhandled rejection or a broken invariant is logged once and ends the process; starting again is the tested path.
+ * Runs a component in its own process, and handles `--help`, signals and exit codes (0 on request, 1 fatal error, 2 usage error). An
+ * unhandled rejection or a broken invariant is logged once and exits the process; components are designed to recover by restarting.
  */
 export async function runComponent<const S extends FlagSpecs>(
   member: ComponentOptions<S>,
@@ -33,22 +33,22 @@ export async function runComponent<const S extends FlagSpecs>(
   followCutFile(env['KUBELAB_CUT_FILE'], log);
   try {
     await member.start({ ...prepared.context, stop, hasOwnProcess: true });
-    // Node would only keep what it has compiled at an orderly end, too late for the other members of this kind.
+    // Node would only save its compile cache on a clean exit, which is too late for other instances of this component.
     flushCompileCache();
-    // This comes after the start, because V8 uses no cached code that was compiled under other flags.
+    // This must come after startup, because V8 does not use cached code that was compiled with other flags.
     if (isTuned) freeCompilationsEarly();
   } catch (err) {
     if (signal.aborted) return;
     const wrong = wrongFlag(err, flags);
     if (wrong !== undefined) exitWithLine(member.name, wrong, 2);
     log.error('start failed', { err });
-    // People at a terminal get a sentence instead of a line of JSON.
+    // On a terminal, print a plain message instead of JSON.
     if (process.stderr.isTTY) process.stderr.write(`Error: ${errorMessage(err)}\n`);
     process.exit(1);
   }
 }
 
-/** Some values only turn out to be wrong during the start: the error begins with the flag's name, or concerns the file that it names. */
+/** Detects invalid flag values that are only found during startup: the error starts with the flag's name, or is about the flag's file. */
 function wrongFlag(error: unknown, flags: Readonly<Record<string, unknown>>): Error | undefined {
   if (!(error instanceof Error)) return undefined;
   if (error instanceof UsageError || /^--[a-z]/.test(error.message)) return error;
@@ -58,7 +58,7 @@ function wrongFlag(error: unknown, flags: Readonly<Record<string, unknown>>): Er
   return name === undefined ? undefined : new UsageError(`--${name}: ${error.message}`);
 }
 
-/** The line that tells what is wrong with the arguments of a process. */
+/** Formats a usage error as one line. */
 export function usageLine(name: string, error: unknown): string {
   const hint =
     error instanceof UsageError && error.hint !== undefined ? error.hint : `see 'kubelab ${name} --help'`;

@@ -3,11 +3,9 @@ import { Server, Socket } from 'node:net';
 import type { Logger } from './log.ts';
 
 /**
- * Cuts a member off from the others, for labs whose members share one machine and so have no cable to pull. While the file exists, the
- * process has no TCP connections: open ones are closed, and new ones fail as they do without a route. Unix sockets keep working. SIGUSR2
- * tells the process that the file was created or removed.
- *
- * It acts on the whole process, so only `runComponent` calls it.
+ * Simulates a network partition for a process that shares a machine with the rest of the lab. While the file exists, open TCP connections
+ * are closed and new ones fail as if there were no route. Unix sockets keep working. SIGUSR2 tells the process that the file was created or
+ * removed. This affects the whole process, so only `runComponent` calls it.
  */
 export function followCutFile(path: string | undefined, log: Logger): void {
   if (path === undefined) return;
@@ -42,16 +40,16 @@ function openConnections(): Socket[] {
   ) as Socket[];
 }
 
-/** Decides about TCP connections. */
+/** Allows or blocks TCP connections. */
 export interface SocketGuard {
-  /** If not, the connection fails as it does without a route. */
+  /** If this returns false, the connection fails as if there were no route. */
   mayConnect(socket: Socket): boolean;
   /** The server learns of the connection when `serve` is called. */
   accept(socket: Socket, serve: () => void): void;
   listening?(server: Server): void;
 }
 
-/** Shows each new TCP connection of the process to the guard that `guardNow` returns at that moment, if any. */
+/** Passes each new TCP connection of the process to the guard that `guardNow` currently returns, if any. */
 export function guardSockets(guardNow: () => SocketGuard | undefined): void {
   const connect = Reflect.get(Socket.prototype, 'connect') as (...args: unknown[]) => Socket;
   const guarded = function (this: Socket, ...args: unknown[]): Socket {

@@ -1,4 +1,4 @@
-/** The networks and the DNS domain of a cluster whose flags name no others. They are those of kind. */
+/** The default networks and DNS domain of a cluster, which are the same as kind's. */
 
 export const DEFAULT_POD_CIDRS = { IPv4: '10.244.0.0/16', IPv6: 'fd00:10:244::/56' } as const;
 export const DEFAULT_SERVICE_CIDRS = { IPv4: '10.96.0.0/16', IPv6: 'fd00:10:96::/112' } as const;

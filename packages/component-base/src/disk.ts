@@ -1,13 +1,13 @@
 /**
- * Files as an interface: whatever must survive a crash goes through here, so that the simulator can lose,
- * tear and damage any of it. Paths are absolute. Errors are Node's (`code: 'ENOENT' | 'ENOSPC' | …`).
+ * An interface to the file system. Data that must survive a crash goes through it, so that the simulator can lose, tear or corrupt writes.
+ * Paths are absolute. Errors are Node's (`code: 'ENOENT' | 'ENOSPC' | …`).
  */
 export interface Disk {
-  /** Opens for reading and writing; `create` makes it when absent, `truncate` empties it. */
+  /** Opens a file for reading and writing. `create` creates it if it is missing, and `truncate` empties it. */
   open(path: string, options?: OpenOptions): Promise<DiskFile>;
-  /** The whole file; `undefined` when there is none. */
+  /** Returns `undefined` if the file does not exist. */
   readFile(path: string): Promise<Uint8Array | undefined>;
-  /** Names in a folder, sorted; empty when there is no such folder. */
+  /** Returns the sorted names in a folder, or an empty list if the folder does not exist. */
   list(path: string): Promise<string[]>;
   makeFolder(path: string): Promise<void>;
   /** Atomic within one folder; durable only after `syncFolder` of it. */
@@ -29,9 +29,8 @@ export interface DiskFile {
   /** Writes all of `data` at `position`; not durable before `sync`. */
   write(position: number, data: Uint8Array): Promise<void>;
   /**
-   * Writes all of `data` at `position` and makes it durable; earlier writes that were not synced may stay so. With `mayBlock` (the caller
-   * has nothing else to do meanwhile) a disk that is quick enough may block the thread instead of using another one; it then returns
-   * undefined, and the write is done. A failure is final: never retry it.
+   * Writes all of `data` at `position` and makes it durable. Earlier unsynced writes may remain unsynced. With `mayBlock`, a fast disk may
+   * write synchronously instead of using another thread, and then returns undefined. Never retry after a failure.
    */
   writeSynced(position: number, data: Uint8Array, mayBlock: boolean): Promise<void> | undefined;
   /** Reserves space, filled with zeroes. */

@@ -12,7 +12,7 @@ const specs = {
 } as const;
 
 suite('flags', () => {
-  test('both spellings of a value, bare booleans, repeated lists', () => {
+  test('parses both value syntaxes, bare booleans and repeated lists', () => {
     const flags = parseFlags(specs, {
       argv: [
         '--port',
@@ -35,7 +35,7 @@ suite('flags', () => {
     assert.equal(parseFlags(specs, { argv: ['--port=1', '--leader-elect'] })['leader-elect'], true);
   });
 
-  test('a flag beats the environment, that the file, that the default', () => {
+  test('the precedence is flag, environment, file, default', () => {
     const input = { envPrefix: 'KUBELAB_X', file: { name: 'file', port: 1 } };
     assert.equal(
       parseFlags(specs, { ...input, argv: ['--name=flag'], env: { KUBELAB_X_NAME: 'env' } }).name,
@@ -58,7 +58,7 @@ suite('flags', () => {
     ['a name of every object', ['--constructor=1'], /unknown flag: --constructor/, undefined],
   ];
   for (const [title, argv, message, hint] of wrong) {
-    test(`refuses ${title}`, () => {
+    test(`rejects ${title}`, () => {
       assert.throws(
         () => parseFlags(specs, { argv }),
         (error) =>
@@ -69,7 +69,7 @@ suite('flags', () => {
     });
   }
 
-  test('refuses a key of the file that is no flag', () => {
+  test('rejects an unknown key in the file', () => {
     assert.throws(() => parseFlags(specs, { argv: ['--port=1'], file: { prot: 1 } }), /unknown flag: --prot/);
   });
 
@@ -92,7 +92,7 @@ suite('flags', () => {
     assert.match(text, /--port number +port \(required\)/);
   });
 
-  test('a flag with a check refuses values, and a hidden one is not in the help', () => {
+  test("a flag's check rejects invalid values, and hidden flags are not in the help", () => {
     const fixed = {
       way: {
         type: 'boolean',
@@ -109,7 +109,7 @@ suite('flags', () => {
     assert.doesNotMatch(helpText('x', 'Does x.', fixed), /--way/);
   });
 
-  test('nearest gives up beyond two edits', () => {
+  test('nearest suggests nothing that is more than two edits away', () => {
     assert.equal(nearest('statsu', ['status', 'start']), 'status');
     assert.equal(nearest('stauts', ['start', 'status']), 'status');
     assert.equal(nearest('xyz', ['status', 'start']), undefined);

@@ -15,17 +15,17 @@ export interface FlagSpec {
   readonly default?: FlagValue | undefined;
   /** The process does not start without this flag. */
   readonly required?: boolean;
-  /** A list whose words may have commas: only repeats of the flag add words. */
+  /** For a list whose items may contain commas. Each occurrence of the flag adds one item. */
   readonly keepsCommas?: boolean;
   /** Left out of `--help`. */
   readonly isHidden?: boolean;
-  /** Why the value, or the words of a list, are refused; undefined when they are well. */
+  /** Returns why the value or the list items are invalid, or undefined if they are valid. */
   check?(words: readonly string[]): string | undefined;
   /** Warnings about list items that passed `check`. The component logs them when it starts. */
   warnings?(words: readonly string[]): readonly string[];
 }
 
-/** `duration` gives milliseconds, `list` splits at commas (and collects repeats). */
+/** A `duration` is in milliseconds. A `list` is split at commas, and may be repeated. */
 export type FlagValue = string | number | boolean | readonly string[];
 export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
 
@@ -37,14 +37,14 @@ type ValueOf<S extends FlagSpec> = S['type'] extends 'string'
       ? boolean
       : readonly string[];
 
-/** A flag with a default or `required` is always there; any other may be undefined. */
+/** A flag that is required or has a default is always defined. */
 export type Flags<S extends FlagSpecs> = {
   readonly [K in keyof S]: S[K] extends { required: true } | { default: FlagValue }
     ? ValueOf<S[K]>
     : ValueOf<S[K]> | undefined;
 };
 
-/** Wrong arguments on the command line: exit code 2 and a hint. */
+/** Invalid command-line arguments. The process prints the hint and exits with code 2. */
 export class UsageError extends Error {
   readonly hint: string | undefined;
   constructor(message: string, hint?: string) {
@@ -164,7 +164,7 @@ function resolveFlags<S extends FlagSpecs>(
     else if (spec.default !== undefined) values[name] = spec.default;
     else if (spec.required === true) throw new UsageError(`required flag --${name} not set`);
   }
-  // Every name of `specs` was converted by its own type just above.
+  // Each flag has been converted to its declared type above.
   return values as Flags<S>;
 }
 
@@ -218,7 +218,7 @@ export function nearest(name: string, known: readonly string[]): string | undefi
   return best;
 }
 
-/** Two swapped letters count as one edit, not as two: `stauts` is nearer to `status` than to `start`. */
+/** Swapping two letters counts as one edit, so `stauts` is closer to `status` than to `start`. */
 function editDistance(a: string, b: string): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
@@ -235,7 +235,7 @@ function editDistance(a: string, b: string): number {
   return row[b.length] ?? 0;
 }
 
-/** The `--help` text: usage line, then one flag a line, sorted. */
+/** The `--help` text: a usage line, followed by the sorted flags. */
 export function helpText(usage: string, summary: string, specs: FlagSpecs): string {
   const rows = Object.entries(specs)
     .filter(([, { isHidden }]) => isHidden !== true)

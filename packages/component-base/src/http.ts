@@ -1,18 +1,18 @@
 import type { Duplex } from 'node:stream';
 
 /**
- * `node:http` as `require` gives it. An `import` would read all of its exports, among them `WebSocket`, for which Node loads a whole second
- * HTTP client: ten megabytes in every process that never uses it. Types are imported from `node:http` as usual.
+ * Loads `node:http` with `require`. An `import` would evaluate all of its exports, including `WebSocket`, which loads a second HTTP client
+ * and costs ten megabytes per process. Types are imported from `node:http` as usual.
  */
 export const http = process.getBuiltinModule('node:http');
 
 /**
- * How long a server keeps a connection that no request uses, as upstream's servers do. Node's own five seconds are shorter than the pauses
- * of many clients, and a request that is sent while the server closes the connection is lost.
+ * The idle timeout of upstream's servers. Node's default of five seconds is shorter than the pauses of many clients, and a request that is
+ * sent while the server is closing the connection is lost.
  */
 export const IDLE_CONNECTION: { readonly keepAliveTimeout: number } = { keepAliveTimeout: 90_000 };
 
-/** The size of the first line and the headers of a request or response, as Go's servers have it. Node's own limit is 16 KiB. */
+/** Go's size limit for the first line and the headers of a request or response. Node's default is 16 KiB. */
 export const HEADER_BYTES_MAX = 1024 * 1024;
 
 /** Headers that only apply to one connection (RFC 9110 §7.6.1). */
@@ -43,7 +43,7 @@ const LINGER_MS = 2_000;
 export function rejectMalformedRequest({ code = '' }: NodeJS.ErrnoException, socket: Duplex): void {
   const status = STATUS_BY_ERROR[code] ?? (code.startsWith('HPE_') ? 400 : undefined);
   if (status === undefined) socket.destroy();
-  // The parser reports its error again for each further piece of the request.
+  // The parser repeats its error for each remaining chunk of the request.
   if (status === undefined || socket.writableEnded) return;
   socket.end(`HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`);
   const timer = setTimeout(() => socket.destroy(), LINGER_MS).unref();

@@ -19,7 +19,7 @@ const canonical = (text: string) => {
   return ip === undefined ? undefined : formatIp(ip);
 };
 
-test('addresses are written in one way', () => {
+test('addresses are formatted canonically', () => {
   for (const [text, want] of [
     ['10.0.0.1', '10.0.0.1'],
     ['FD00:0:0:0::0001', 'fd00::1'],
@@ -32,7 +32,7 @@ test('addresses are written in one way', () => {
     assert.equal(canonical(text), want);
 });
 
-test('what Node.js takes for an address is one here, and nothing else', () => {
+test('accepts the same addresses as Node.js', () => {
   const random = seededRandom(11);
   const letters = '0:1f.:25';
   for (let i = 0; i < 20_000; i++) {
@@ -53,7 +53,7 @@ test('what Node.js takes for an address is one here, and nothing else', () => {
   }
 });
 
-test('networks know their addresses', () => {
+test("a network's addresses can be counted and indexed", () => {
   const network = parseNetwork('fd00:10:96::5/112');
   assert.ok(network);
   assert.deepEqual(
@@ -69,7 +69,7 @@ test('networks know their addresses', () => {
     assert.equal(parseNetwork(wrong), undefined, wrong);
 });
 
-test('of two networks by comma each family finds its own', () => {
+test("each family's network is picked from a comma-separated pair", () => {
   const both = '10.96.0.0/16, fd00:10:96::/112';
   assert.deepEqual([ofFamily(both, 'IPv4'), ofFamily(both, 'IPv6')], ['10.96.0.0/16', 'fd00:10:96::/112']);
   assert.equal(ofFamily('10.96.0.0/16', 'IPv6'), undefined);

@@ -1,4 +1,4 @@
-/** Addresses and networks of both families as numbers. Pure. */
+/** IPv4 and IPv6 addresses and networks, represented as numbers. */
 import ipaddr from 'ipaddr.js';
 
 export type IpFamily = 'IPv4' | 'IPv6';
@@ -10,7 +10,7 @@ export interface IpAddress {
 
 export interface IpNetwork {
   readonly family: IpFamily;
-  /** The first address; bits behind the prefix are zero. */
+  /** The first address, in which all host bits are zero. */
   readonly first: bigint;
   readonly prefixBits: number;
 }
@@ -61,7 +61,7 @@ export function networkSize({ family, prefixBits }: IpNetwork): bigint {
   return 1n << BigInt(BITS[family] - prefixBits);
 }
 
-/** The address with this number in the network, counted from zero. */
+/** The address at this zero-based index in the network. */
 export function addressAt({ family, first }: IpNetwork, index: bigint | number): string {
   return formatIp({ family, value: first + BigInt(index) });
 }
@@ -70,12 +70,12 @@ export function isInNetwork(network: IpNetwork, { family, value }: IpAddress): b
   return family === network.family && value >= network.first && value < network.first + networkSize(network);
 }
 
-/** By its look alone, of an address or a network. */
+/** The family of an address or a network. The text is not validated. */
 export function ipFamilyOf(text: string): IpFamily {
   return text.includes(':') ? 'IPv6' : 'IPv4';
 }
 
-/** Of a list such as `10.96.0.0/16,fd00:10:96::/112` the part of one family. */
+/** Picks the entry of one family from a list such as `10.96.0.0/16,fd00:10:96::/112`. */
 export function ofFamily(list: string, family: IpFamily): string | undefined {
   return splitList(list).find((part) => ipFamilyOf(part) === family);
 }

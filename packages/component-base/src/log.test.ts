@@ -15,7 +15,7 @@ function logged(fields: LogFields): LogFields {
   ) as LogFields;
 }
 
-test('a line has its level, time and component first, and goes to each output that takes it', (t) => {
+test('a line starts with its level, time and component, and goes to each matching output', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-log-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'new/log');
@@ -39,7 +39,7 @@ test('an error is written with its fields and its cause', () => {
   });
 });
 
-test('values that JSON refuses are written, and secrets are not', () => {
+test('values that JSON cannot represent are logged, and secrets are masked', () => {
   const shared = { n: 1n };
   const ring: Record<string, unknown> = { twice: [shared, shared], id: 2n ** 63n, key: new Secret('k') };
   ring['self'] = ring;
@@ -56,7 +56,7 @@ test('values that JSON refuses are written, and secrets are not', () => {
 });
 
 test('no line is lost in a pipe that is full', async () => {
-  // The first use of `process.stderr` makes the pipe one that refuses writes instead of waiting.
+  // The first use of `process.stderr` makes the pipe non-blocking.
   const program = `const { createLogger } = await import(${JSON.stringify(new URL('log.ts', import.meta.url))});
     process.stderr.write('');
     for (let i = 0; i < 4; i++) createLogger('x').info('y'.repeat(1e6));

@@ -1,7 +1,7 @@
 import { mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** One JSON object a line on stderr: `{ts, level, component, msg, …}`. The message is a constant, data goes into fields. */
+/** Writes one JSON object per line to stderr: `{ts, level, component, msg, …}`. Messages are constants, and data goes into fields. */
 export interface Logger {
   error(msg: string, fields?: LogFields): void;
   warn(msg: string, fields?: LogFields): void;
@@ -16,7 +16,7 @@ export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
 /** `err` may hold an Error: its message and stack are written. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** Where lines go: a file's path, a descriptor (2: stderr), or an object that takes them. */
+/** A log destination: a file path, a file descriptor (2 for stderr), or an object that accepts lines. */
 export type LogOutput = string | number | Sink;
 
 interface Sink {
@@ -30,7 +30,7 @@ const UNWRITTEN_BYTES_MAX = 1 << 20;
 const FULL_PIPE_MS = 10;
 const LEVELS: readonly LogLevel[] = ['error', 'warn', 'info', 'debug'];
 
-/** A logger for one process. `--v` of upstream maps to levels: 0 to 3 info, from 4 on debug. */
+/** Creates a logger for one process. Upstream's `--v` levels 0 to 3 map to info, and higher ones to debug. */
 export function createLogger(
   component: string,
   level: LogLevel = 'info',
@@ -52,7 +52,7 @@ export function createLogger(
   return loggerWith({ component });
 }
 
-/** JSON that also takes errors, bigints, and objects that contain themselves. */
+/** Serializes to JSON, with support for errors, bigints and circular references. */
 function lineOf(entry: LogFields): string {
   const path: { readonly value: unknown; readonly shown: unknown }[] = [];
   function show(this: LogFields, key: string, json: unknown): unknown {
@@ -81,14 +81,14 @@ function fieldsOf(error: Error): LogFields {
   };
 }
 
-/** Each line is written before the call returns, so that the last one of a process is not lost. */
+/** Lines are written synchronously, so that the last line before an exit is not lost. */
 function sinkOf(output: string | number): Sink {
   if (typeof output === 'string') mkdirSync(dirname(output), { recursive: true });
   const fd = typeof output === 'string' ? openSync(output, 'a') : output;
   let unwritten = Buffer.alloc(0);
   return {
     isDropping() {
-      // The output may work again, although nothing has been logged since.
+      // The output may have recovered since the last line was logged.
       this.write('');
       return unwritten.length >= UNWRITTEN_BYTES_MAX;
     },
@@ -98,7 +98,7 @@ function sinkOf(output: string | number): Sink {
         try {
           unwritten = unwritten.subarray(writeSync(fd, unwritten));
         } catch (error) {
-          // A full disk or a reader that went away is no reason to end the process. The rest is tried again with the next line.
+          // A full disk or a closed pipe must not stop the process. The remaining data is retried with the next line.
           if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
           Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, FULL_PIPE_MS);
         }

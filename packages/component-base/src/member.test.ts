@@ -31,14 +31,14 @@ function setUp() {
   return { steps, contexts, start };
 }
 
-test('a member stops once, after its preparations and in the reverse order of its start', async () => {
+test('a component stops once, running beforeStop first and then onStop in reverse order', async () => {
   const { steps, start } = setUp();
   const running = await start([], { KUBELAB_PROBE_ID: 'a' });
   await Promise.all([running.stop(), running.stop()]);
   assert.deepEqual(steps, ['a prepares', 'a closes the port', 'a closes the store']);
 });
 
-test('a fatal error stops that member alone, without its preparations', async () => {
+test('a fatal error stops only that component, and skips beforeStop', async () => {
   const { steps, contexts, start } = setUp();
   const [a, b] = [await start(['--id=a']), await start(['--id=b'])];
   contexts.get('a')?.fatal('the lease is lost');

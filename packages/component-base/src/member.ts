@@ -8,15 +8,15 @@ import { realClock } from './real-clock.ts';
 import { realRandom } from './real-random.ts';
 import { decodeText } from './text.ts';
 
-/** What a member takes from the world around it. */
+/** The dependencies that a component gets from its process. */
 export interface Surroundings {
   readonly log: Logger;
   readonly clock: Clock;
   readonly random: Random;
   readonly env: Readonly<Record<string, string | undefined>>;
   /**
-   * Gives the member up: lost lease, failed fsync, broken invariant. A member with a process of its own ends at once with exit code 1.
-   * Elsewhere the call returns, so the caller must not go on with its work.
+   * Reports a fatal error, such as a lost lease, a failed fsync or a broken invariant. A component in its own process exits immediately
+   * with code 1. In a shared process the call returns, so the caller must stop its work.
    */
   readonly fatal: (msg: string, err?: unknown) => void;
 }
@@ -26,17 +26,17 @@ export interface ComponentContext<S extends FlagSpecs> extends Surroundings {
   readonly flags: Flags<S>;
   /** Aborted when the member stops. */
   readonly signal: AbortSignal;
-  /** Registers something to stop; run in reverse order of registration. */
+  /** Registers a cleanup function. They run in reverse order of registration. */
   readonly onStop: (stop: () => Promise<void> | void) => void;
-  /** Registers what is to be done when the member is asked to stop, while everything still runs. */
+  /** Registers a function that runs at the start of a graceful shutdown, while everything is still running. */
   readonly beforeStop: (prepare: () => Promise<void>) => void;
-  /** Begins an orderly stop, as SIGTERM does. */
+  /** Starts a graceful shutdown, as SIGTERM does. */
   readonly stop: () => void;
-  /** False if other members may share the process. Then its priority and V8's flags are not this member's to change. */
+  /** False if other components may share the process. The component must then leave the process's priority and V8's flags alone. */
   readonly hasOwnProcess: boolean;
 }
 
-/** A member of a lab. It keeps no state in its modules, so one process can hold several. */
+/** Defines a component. Components keep no module-level state, so one process can run several. */
 export interface ComponentOptions<S extends FlagSpecs> {
   /** Upstream's name: `kube-proxy`, `kubelet`, … */
   readonly name: string;
@@ -46,16 +46,16 @@ export interface ComponentOptions<S extends FlagSpecs> {
   logger?(flags: Flags<S>): Logger;
   /** Reads the text of `--config`; default: JSON with the flags' names as keys. */
   readonly readConfig?: (text: string) => ConfigFile;
-  /** For a member whose arguments follow other rules than Kubernetes' do, as etcd's. Undefined leaves them to the usual rules. */
+  /** A custom parser for components such as etcd whose flag syntax differs from Kubernetes'. Returning undefined selects the default. */
   readArguments?(argv: readonly string[], env: Surroundings['env']): Promise<Arguments | undefined>;
-  /** Resolves once the member runs; it goes on until the signal. */
+  /** Resolves once the component is running. It keeps running until the signal is aborted. */
   start(context: ComponentContext<S>): Promise<void>;
 }
 
 /** Either plain flags to start with, or a text to print instead, such as the help. */
 export type Arguments = { readonly argv: readonly string[]; readonly notices: readonly Notice[] } | string;
 
-/** Something to log as soon as there is a logger. */
+/** A message to log as soon as the logger exists. */
 export interface Notice {
   readonly level: 'info' | 'warn';
   readonly msg: string;
@@ -63,12 +63,12 @@ export interface Notice {
 }
 
 export interface RunningMember {
-  /** Runs the preparations, aborts the signal, and stops the parts in reverse order. A second call waits for the first. */
+  /** Runs the `beforeStop` functions, aborts the signal, and runs the `onStop` functions. A second call waits for the first. */
   stop(): Promise<void>;
 }
 
 export interface ConfigFile {
-  /** Values by the names of flags. */
+  /** Values by flag name. */
   readonly values: Readonly<Record<string, unknown>>;
   /** The fields of an upstream configuration that have no effect here. */
   readonly ignored: readonly string[];
@@ -80,8 +80,8 @@ const COMMON_FLAGS = {
 } as const satisfies FlagSpecs;
 
 /**
- * Starts a member in this process. It rejects if a flag is wrong or the start fails, and then leaves nothing running. By default a fatal
- * error is logged and stops this member alone.
+ * Starts a component in this process. Rejects, leaving nothing running, if a flag is invalid or startup fails. By default, a fatal error is
+ * logged and stops only this component.
  */
 export async function startMember<const S extends FlagSpecs>(
   member: ComponentOptions<S>,
@@ -105,11 +105,11 @@ export async function startMember<const S extends FlagSpecs>(
 export interface PreparedMember<S extends FlagSpecs> {
   readonly context: ComponentContext<S>;
   readonly stop: () => Promise<void>;
-  /** Stops the parts that are registered and still run, without the preparations. */
+  /** Runs the remaining `onStop` functions, but not the `beforeStop` functions. */
   readonly stopParts: (reason: unknown) => Promise<void>;
 }
 
-/** Parses the flags and builds the context of a member's `start`, unless the arguments only ask for a text. */
+/** Parses the flags and builds the context for a component's `start`, unless the arguments ask for a text such as the help. */
 export async function prepareMember<S extends FlagSpecs>(
   member: ComponentOptions<S>,
   argv: readonly string[],
@@ -184,7 +184,7 @@ function readFlags<S extends FlagSpecs>(
 ): { readonly flags: Flags<typeof COMMON_FLAGS & S>; readonly ignored: readonly string[] } {
   const configAt = argv.findIndex((arg) => arg === '--config' || arg.startsWith('--config='));
   const path = configAt < 0 ? undefined : (argv[configAt]?.split(/=(.*)/s)[1] ?? argv[configAt + 1]);
-  // A member with a `config` flag of its own reads that file itself: upstream's component configuration.
+  // A component that declares its own `config` flag reads that file itself, in upstream's configuration format.
   const { values: file, ignored } =
     path === undefined || Object.hasOwn(own, 'config')
       ? { values: {}, ignored: [] }

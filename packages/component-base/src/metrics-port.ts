@@ -1,4 +1,4 @@
-/** A metrics port for processes that are no clients of the API; the others serve theirs by `serveSecurely`. */
+/** A metrics port for processes that are not API clients. The others use `serveSecurely`. */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from 'node:https';

@@ -1,6 +1,6 @@
 import { KUBERNETES_VERSION } from './version.ts';
 
-/** Metrics in Prometheus' text form, for figures that are read at each scrape. Pure except for `processMetrics`. */
+/** Metrics in Prometheus' text format, for values that are computed at each scrape. */
 export interface MetricFamily {
   readonly name: string;
   readonly help: string;
@@ -44,7 +44,7 @@ function escaped(value: string): string {
   return value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }
 
-/** A counter with labels that grows as things happen. */
+/** A counter with labels. */
 export class Tally {
   readonly #counts = new Map<string, { readonly labels: Readonly<Record<string, string>>; value: number }>();
   readonly #family: Omit<MetricFamily, 'samples' | 'type'>;
@@ -65,7 +65,7 @@ export class Tally {
   }
 }
 
-/** More series than this are a bug in the choice of labels; further ones are not counted. */
+/** More series than this indicate badly chosen labels. Further series are not counted. */
 const SERIES_MAX = 5000;
 
 /** The metrics that every process has, under the names that Prometheus' client libraries agree on. */

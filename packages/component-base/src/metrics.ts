@@ -1,2 +1,2 @@
-/** Prometheus metrics; a subpath of its own (`@kubelab/component-base/metrics`), as few processes need it at start. */
+/** Prometheus metrics. This is a separate entry point, because few processes need it at startup. */
 export { Counter, Gauge, Histogram, Registry } from 'prom-client';

@@ -1,4 +1,4 @@
-/** `compute`, run once for each object. The result is kept for as long as the object lives. */
+/** Memoizes `compute` for each object, for as long as the object lives. */
 export function oncePer<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const known = new WeakMap<Key, Value>();
   return (key) => {

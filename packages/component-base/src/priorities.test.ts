@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 
-/** The priorities of all threads of a process that has called `acts`. */
+/** The priorities of all threads of a process after it has run `acts`. */
 function prioritiesAfter(...acts: string[]): (readonly [name: string, priority: number])[] {
   const program = `
     import { readdirSync, readFileSync } from 'node:fs';
@@ -20,17 +20,17 @@ function prioritiesAfter(...acts: string[]): (readonly [name: string, priority: 
 
 const skip = process.platform !== 'linux';
 
-test("V8's own threads wait for all others, the program's do not", { skip }, () => {
+test("quietWorkers lowers the priority of V8's threads only", { skip }, () => {
   const threads = prioritiesAfter('quietWorkers');
   assert.ok(threads.some(([name]) => name === 'V8Worker'));
   for (const [name, priority] of threads) assert.equal(priority, name === 'V8Worker' ? 19 : 0, name);
 });
 
-test('a process that steps back does so with all its threads', { skip }, () => {
+test('stepBack lowers the priority of all threads', { skip }, () => {
   for (const [name, priority] of prioritiesAfter('stepBack')) assert.equal(priority, 10, name);
 });
 
-test("stepping back brings V8's threads no further forward", { skip }, () => {
+test("stepBack does not raise the priority of V8's threads", { skip }, () => {
   for (const [name, priority] of prioritiesAfter('quietWorkers', 'stepBack'))
     assert.equal(priority, name === 'V8Worker' ? 19 : 10, name);
 });

@@ -9,15 +9,14 @@ const LAST = 19;
 /** The priority of a process that has finished its work. */
 const LATER = 10;
 
-/** Lowers the priority of the whole process while it exits: freeing its memory takes 20 ms that other processes can use better. */
+/** Lowers the priority of an exiting process, so that the 20 ms spent freeing its memory do not delay other processes. */
 export function stepBack(): void {
   setPriorities(LATER, () => true);
 }
 
 /**
- * Gives V8's own threads the lowest priority. They compute for milliseconds at a stretch, most of all in a process that has just started,
- * and on a machine with few cores other processes would have to wait for them. Only works on Linux, and only if the process has the
- * permission.
+ * Gives V8's worker threads the lowest priority. They run for milliseconds at a time, especially after startup, and would delay other
+ * processes on a machine with few cores. This only works on Linux, and only with the necessary permission.
  */
 export function quietWorkers(): void {
   setPriorities(
@@ -35,6 +34,6 @@ function setPriorities(priority: number, isMeant: (thread: string) => boolean): 
       if (isMeant(thread) && getPriority(Number(thread)) < priority) setPriority(Number(thread), priority);
     }
   } catch {
-    // Without /proc or the permission the process works all the same.
+    // This is only an optimization, so a missing /proc or permission is ignored.
   }
 }

@@ -16,7 +16,7 @@ async function allProcesses(): Promise<ProcessEntry[]> {
   return entries.filter((entry) => entry !== undefined);
 }
 
-/** Returns undefined if the process has just ended. */
+/** Returns undefined if the process has exited. */
 async function readProcess(pid: number): Promise<ProcessEntry | undefined> {
   const fields = await statOf(pid);
   const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => undefined);
@@ -35,7 +35,7 @@ export async function descendants(roots: readonly number[]): Promise<ProcessEntr
   return all.filter(({ pid }) => wanted.has(pid));
 }
 
-/** Seconds of CPU that the process and its ended children have used; undefined if it has ended itself. */
+/** The CPU seconds used by the process and its exited children. Undefined if the process has exited. */
 export async function cpuSeconds(pid: number): Promise<number | undefined> {
   const fields = await statOf(pid);
   // utime, stime, cutime, cstime: fields 14 to 17 of proc(5).
@@ -43,7 +43,7 @@ export async function cpuSeconds(pid: number): Promise<number | undefined> {
   return ticks === undefined ? undefined : ticks / TICKS_PER_SECOND;
 }
 
-/** The time that its threads have been on a core, exact to the nanosecond. */
+/** The CPU time of the process's threads, in nanoseconds. */
 export async function cpuNanoseconds(pid: number): Promise<number> {
   let total = 0;
   for (const thread of await readdir(`/proc/${pid}/task`)) {
@@ -53,7 +53,7 @@ export async function cpuNanoseconds(pid: number): Promise<number> {
   return total;
 }
 
-/** Resident memory in bytes, including shared pages and mapped files. Undefined if the process has ended. */
+/** Resident memory in bytes, including shared pages and mapped files. Undefined if the process has exited. */
 export async function residentBytes(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(text)?.[1];
@@ -67,7 +67,7 @@ export async function pssMegabytes(pid: number): Promise<number | undefined> {
   return kilobytes === undefined ? undefined : Number(kilobytes) / 1024;
 }
 
-/** The fields of /proc/<pid>/stat from the third on. The second, the name, may contain any character. */
+/** The fields of /proc/<pid>/stat, starting with the third. The second is the name, which may contain any character. */
 async function statOf(pid: number): Promise<string[] | undefined> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ');

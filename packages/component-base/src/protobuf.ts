@@ -1,6 +1,6 @@
 /**
- * Writes numbers and bytes in protobuf's wire format, straight into the caller's buffer. The API's codec and the store's most frequent
- * messages use this, because a general codec would make an object and a copy for each message. A `tag` is a field's first byte.
+ * Writes numbers and bytes in protobuf's wire format directly into the caller's buffer. The API's codec and etcd's most frequent messages
+ * use this, because a general codec would allocate an object and a copy for each message. A `tag` is a field's first byte.
  */
 
 type Int64 = number | bigint;
@@ -38,7 +38,7 @@ export function writeNumberField(target: Uint8Array, at: number, tag: number, va
   return writeVarint(target, at + 1, value);
 }
 
-/** Size of a field of bytes; an empty one is left out. */
+/** The size of a bytes field. Empty fields are omitted. */
 export function bytesFieldSize(length: number): number {
   return length === 0 ? 0 : 1 + varintSize(length) + length;
 }
@@ -56,7 +56,7 @@ export function writeFieldHead(target: Uint8Array, at: number, tag: number, leng
   return writeVarint(target, at + 1, length);
 }
 
-/** protobuf encodes negative numbers as unsigned ones of 64 bits. */
+/** protobuf encodes negative numbers as unsigned 64-bit integers. */
 function bigVarint(value: Int64): number[] {
   const bytes: number[] = [];
   let rest = BigInt.asUintN(64, BigInt(value));

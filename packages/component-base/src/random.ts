@@ -11,7 +11,7 @@ export interface Random {
 
 const ALPHANUMS = 'bcdfghjklmnpqrstvwxz2456789';
 
-/** `length` characters that form no words and no digits that look like letters: upstream's `rand.String` alphabet. */
+/** A random string from the alphabet of upstream's `rand.String`, which has no vowels and no digits that resemble them. */
 export function randomSuffix(random: Random, length = 5): string {
   let text = '';
   for (let i = 0; i < length; i++) text += ALPHANUMS[random.int(ALPHANUMS.length)];

@@ -1,4 +1,4 @@
-/** Reads a stream to its end. Returns undefined, and destroys the stream, as soon as it has given more than `bytesMax`. */
+/** Reads a whole stream. If it exceeds `bytesMax`, destroys the stream and returns undefined. */
 export async function readAtMost(
   source: AsyncIterable<Buffer>,
   bytesMax: number,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { realClock } from './real-clock.ts';
 
-test('a timer for longer than Node’s timers take goes off when it is due, and not at once', (t) => {
+test("a timer beyond Node's maximum delay fires when it is due, not immediately", (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const DAY_MS = 24 * 3_600_000;
   const fired = mock.fn();

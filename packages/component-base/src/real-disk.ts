@@ -6,8 +6,8 @@ import { AdaptiveWait } from './adaptive-wait.ts';
 
 const ZEROES = new Uint8Array(1 << 20);
 /**
- * A write of at most this size goes into the page cache in this thread. That takes microseconds, less than waking another thread and being
- * woken by it. The sync, which may really take long, never happens in this thread.
+ * Writes up to this size go to the page cache synchronously, which is faster than switching to another thread and back. The sync, which can
+ * be slow, always runs in another thread.
  */
 const DIRECT_WRITE_BYTES_MAX = 1 << 16;
 
@@ -43,7 +43,7 @@ function realFile(handle: FileHandle, path: string): DiskFile {
   // Writes through this descriptor are durable when they return. That is one system call instead of a write and an fdatasync, and takes a
   // fifth less time.
   const syncedFd = (): number => (synced ??= openSync(path, constants.O_RDWR | constants.O_DSYNC));
-  // Writing past the page cache saves another fifth, where the file system allows it.
+  // Bypassing the page cache saves another 20%, if the file system allows it.
   let blocks: BlockWriter | undefined;
   let mayHaveBlocks = true;
   const blockWriter = (): BlockWriter | undefined => {
@@ -106,11 +106,11 @@ function realFile(handle: FileHandle, path: string): DiskFile {
 }
 
 /**
- * A write that took longer than this should have used another thread. That costs 60 µs on an idle machine, and several times as much on a
- * busy one, where quick disks seem slower too.
+ * A write that takes longer than this should have used another thread. Switching threads costs 60 µs on an idle machine and several times
+ * as much on a busy one, where fast disks also seem slower.
  */
 const QUICK_WRITE_MS = 0.5;
-/** Shared by the whole process: a write that blocks holds up all its members, and their files are mostly on the same disk. */
+/** Shared by the whole process, because a blocking write delays all its components, and their files are usually on the same disk. */
 const adaptiveWait = new AdaptiveWait(QUICK_WRITE_MS);
 
 function writeNow(fd: number, data: Uint8Array, position: number): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sharedLookup } from './shared-lookup.ts';
 
-test('connections that wait for the same name share one lookup, and the next one asks anew', () => {
+test('concurrent connections to a host share one lookup, and a later one starts a new lookup', () => {
   const asked: string[] = [];
   const answers: (() => void)[] = [];
   const lookup = sharedLookup((hostname, _options, callback) => {

@@ -4,9 +4,9 @@ import type { LookupFunction } from 'node:net';
 type Callback = Parameters<LookupFunction>[2];
 
 /**
- * Looks each name up once at a time, however many connections wait for its address. While a name server does not answer, every lookup
- * occupies one of the process's few threads for seconds, and the other names and all files need the same threads. This happens with the
- * name of a container that does not run, on a machine without a network.
+ * Lets concurrent connections to the same host share one DNS lookup. While a name server is unresponsive, each lookup blocks one of the
+ * process's few worker threads for seconds, which also delays other lookups and all file I/O. This happens when looking up a stopped
+ * container on an offline machine.
  */
 export function sharedLookup(lookup: LookupFunction): LookupFunction {
   const waiting = new Map<string, Callback[]>();
@@ -26,7 +26,7 @@ export function sharedLookup(lookup: LookupFunction): LookupFunction {
   };
 }
 
-/** One for the process, because its members share those threads. */
+/** One per process, because its components share the worker threads. */
 export const lookupOnce = sharedLookup((hostname, options, callback) =>
   dns.lookup(hostname, options, callback),
 );

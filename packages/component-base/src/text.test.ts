@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { decodeText } from './text.ts';
 
-suite('text files as people save them', () => {
+suite('reads text files in common encodings', () => {
   const utf16 = Buffer.from('\u{feff}kind: Grüße', 'utf16le');
   const cases: readonly (readonly [string, Buffer, string])[] = [
     ['UTF-8', Buffer.from('kind: Grüße'), 'kind: Grüße'],
@@ -16,7 +16,7 @@ suite('text files as people save them', () => {
   for (const [title, bytes, want] of cases)
     test(title, () => assert.equal(decodeText(bytes, 'a.yaml'), want));
 
-  test('Latin-1 is named, not garbled', () => {
+  test('Latin-1 is rejected with a clear error instead of being garbled', () => {
     assert.throws(() => decodeText(Buffer.from('Grüße', 'latin1'), 'a.yaml'), /a\.yaml is not UTF-8 text/);
   });
 });

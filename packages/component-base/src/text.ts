@@ -4,11 +4,11 @@ import { attempt } from './errors.ts';
 const TEXT_BYTES_MAX = 16 << 20;
 
 /**
- * A text file as people save it: UTF-8 with or without a byte-order mark, or UTF-16 (as PowerShell and Notepad write), any line
- * ends. Throws a sentence that names the cause when it is none of these, or is too large.
+ * Reads a text file in UTF-8, with or without a byte-order mark, or in UTF-16, which PowerShell and Notepad write. Throws a descriptive
+ * error if the file has another encoding or is too large.
  */
 export async function readText(path: string, bytesMax = TEXT_BYTES_MAX): Promise<string> {
-  // Pipes and devices tell no size, so one byte more than the limit is read.
+  // Pipes and devices have no size, so the limit is checked by reading one extra byte.
   const bytes = Buffer.concat((await createReadStream(path, { end: bytesMax }).toArray()) as Buffer[]);
   if (bytes.length > bytesMax) throw new Error(`${path} is larger than ${bytesMax / 2 ** 20} MiB`);
   return decodeText(bytes, path);

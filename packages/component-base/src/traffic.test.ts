@@ -4,7 +4,7 @@ import { Traffic } from './traffic.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('who comes alone turn after turn is told so each time', async () => {
+test('a single request per iteration is always reported as alone', async () => {
   const traffic = new Traffic();
   for (let i = 0; i < 3; i++) {
     assert.equal(traffic.isFirstOfFew(), true);
@@ -12,7 +12,7 @@ test('who comes alone turn after turn is told so each time', async () => {
   }
 });
 
-test('of several in one turn only the first does not know of the others, and from then on it expects them', async () => {
+test('in a burst only the first request is reported as alone, and none is in the following bursts', async () => {
   const traffic = new Traffic();
   assert.deepEqual(
     [traffic.isFirstOfFew(), traffic.isFirstOfFew(), traffic.isFirstOfFew()],

@@ -1,13 +1,10 @@
-/**
- * Tells whether requests come one at a time. Then there is nothing to gain by waiting for others that could share the work of this
- * turn of the event loop.
- */
+/** Detects whether requests arrive one at a time. If they do, there is no point in waiting to batch them within an event loop iteration. */
 export class Traffic {
   #count = 0;
-  /** Requests in the last turn that had any. */
+  /** The number of requests in the last iteration that had any. */
   #lastCount = 0;
 
-  /** Counts a request. True if it is the first in this turn, and the turn before had at most one. */
+  /** Counts a request. Returns true if it is the first in this iteration and the previous iteration had at most one. */
   isFirstOfFew(): boolean {
     if (this.#count++ > 0) return false;
     setImmediate(() => {

@@ -1,15 +1,15 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * False if the environment has `KUBELAB_TUNING=off`. The process then leaves out the optional optimizations for speed and memory
- * (`etcd-lite/src/tuning/`, writes that block the event loop). Its answers stay the same, so an
- * optimization that is suspected of a fault can be ruled out. It belongs to the process, as V8's flags and the event loop do.
+ * False if `KUBELAB_TUNING=off` is set. The process then disables optional speed and memory optimizations (`etcd-lite/src/tuning/`, and
+ * writes that block the event loop). Its behaviour stays the same, which helps to rule out an optimization as the cause of a bug. The
+ * setting applies to the whole process.
  */
 export const isTuned = process.env['KUBELAB_TUNING'] !== 'off';
 
 /**
- * Makes V8 free the memory of a compilation as soon as it has ended. By default that waits until no other function is to be compiled, and
- * the first burst of requests makes hundreds of them due at once. The benefit: tens of megabytes less, which the process would keep.
+ * Makes V8 free a compilation's memory as soon as it finishes. By default V8 waits until its queue is empty, and the first burst of
+ * requests queues hundreds of functions. This saves tens of megabytes that the process would otherwise keep.
  */
 export function freeCompilationsEarly(): void {
   setFlagsFromString('--no-maglev-destroy-on-background');

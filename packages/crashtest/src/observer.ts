@@ -5,7 +5,7 @@ import type { KubeClient } from '@kubelab/client';
 import { realClock } from '@kubelab/component-base';
 import { type Change, revisionOf } from './core/run.ts';
 
-/** These change all the time, and are no part of an operator's result. */
+/** These change constantly, and are not part of an operator's result. */
 const UNOBSERVED = /^(events(\.events\.k8s\.io)?|leases\.coordination\.k8s\.io)$/;
 /** Before Leases, leader election used this annotation on a ConfigMap or on Endpoints. */
 const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';

@@ -1,4 +1,4 @@
-/** The operator's process: starts it, kills it, and tells when it is ready. */
+/** Starts and kills the operator's process, and detects when it is ready. */
 import { realClock } from '@kubelab/component-base';
 import { Program } from './program.ts';
 
@@ -37,7 +37,7 @@ export class Operator implements AsyncDisposable {
     return this.#isKilled || this.#program === undefined || this.#program.end !== undefined;
   }
 
-  /** The program, if it has ended by itself. */
+  /** The program, if it has exited without being killed. */
   get exited(): Program | undefined {
     return this.#isKilled || this.#program?.end === undefined ? undefined : this.#program;
   }

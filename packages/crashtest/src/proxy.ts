@@ -177,7 +177,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     ca: authority.cert,
     namespace: 'default',
   };
-  // Small programs read only one kind of credentials from a kubeconfig, so it has both.
+  // Simple clients only read one type of credential from a kubeconfig, so it contains both.
   const config = JSON.parse(kubeconfigText({ ...access, client })) as { users: { user: object }[] };
   for (const { user } of config.users) Object.assign(user, { token });
   const drain = async () => void (await Promise.allSettled(writes));

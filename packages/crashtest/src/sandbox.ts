@@ -1,4 +1,4 @@
-/** The environments of the user's commands, in which no other cluster can be found by accident. */
+/** Builds the environments for the user's commands, so that they cannot reach another cluster by accident. */
 import { mkdir, readdir, symlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ type Environment = NodeJS.ProcessEnv & { readonly KUBECONFIG: string };
 export interface Sandbox {
   /** For setup, workload and check. */
   readonly direct: Environment;
-  /** Leads through the proxy. */
+  /** Connects through the proxy. */
   readonly operator: Environment;
 }
 

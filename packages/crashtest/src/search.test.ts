@@ -43,7 +43,7 @@ async function searched(faults: readonly Fault[], trials: Partial<Trial>[]) {
   return { ...result, notes: [], durationMs: 0, results: result.trials.map(({ result }) => result) };
 }
 
-test('FIND-1 a symptom that does not repeat, or that heals with time, is no finding', async () => {
+test('FIND-1 a symptom that does not repeat, or that resolves over time, is not a finding', async () => {
   const faults = [crash('Secret a')];
   assert.deepEqual((await searched(faults, [missing('Secret b'), {}, missing('Secret c')])).results, [
     'not-repeated',
@@ -56,7 +56,7 @@ test('FIND-1 a symptom that does not repeat, or that heals with time, is no find
   ]);
 });
 
-test('one bug that hits two objects of the workload is one finding, and another bug is another', async () => {
+test('one bug that affects two objects is one finding, and a different bug is a separate finding', async () => {
   const { findings } = await searched(
     ['Secret one-tls', 'Secret two-tls', 'Secret one-key'].map(crash),
     ['Secret one-ca', 'Secret one-ca', 'Secret two-ca', 'Secret one-pin', 'Secret one-pin'].map(missing),

@@ -34,7 +34,7 @@ export async function search(
     return known && { result: 'finding', finding: findings.indexOf(known) + 1 };
   }
 
-  /** FIND-1: a finding needs the same symptom in two runs, of which the second has waited patiently. */
+  /** FIND-1: a finding needs the same symptom in two runs, the second of which uses the long timeouts. */
   async function judge(fault: Fault): Promise<Verdict> {
     const limit = fault === options.faults[0] ? signal : AbortSignal.any([signal, budget]);
     const first = await session.trial(baseline, fault, 'hasty', limit);

@@ -37,7 +37,7 @@ const UNDISTURBED_RUNS = 3;
 /** The first run waits longest, to find the operator's timers. */
 const FIRST_QUIET_MS = 6000;
 const QUIET_MS = 400;
-/** A first attempt only decides whether a trial deserves a patient one. */
+/** The first attempt is quick, and only decides whether to repeat the trial with longer timeouts. */
 const HASTY_MS = 2000;
 /** After an error, operators back off. `kubectl wait` gives up after 30 s, and kopf retries a handler 60 s after any exception. */
 const PATIENCE_MS = { usual: 10_000, afterError: 20_000, workload: 35_000, kopf: 65_000 };
@@ -134,7 +134,7 @@ export class Session implements Disposable {
     };
     const settleMsMax = RESTLESS_MS.trial + 3 * this.#tailMs;
     const options = { baseline, quietMs: QUIET_MS + 1.25 * reactionMs, patienceMs, settleMsMax, signal };
-    // A patient trial waits longer than the undisturbed runs did, so it also sees what slow timers do, such as readiness probes.
+    // A repeated trial waits longer than the undisturbed runs did, so it also sees the effects of slow timers such as readiness probes.
     if (how === 'patient' && settleMs === undefined && this.#lateKeys === undefined) {
       const { symptoms } = await this.#run({
         ...options,

@@ -100,7 +100,7 @@ export class Supervision implements AsyncDisposable {
     return false;
   }
 
-  /** Records a failure, with the most telling line of the program's output. */
+  /** Records a failure, with the most relevant line of the program's output. */
   fail(type: Symptom['type'], message: string, program?: Program): void {
     if (this.failures.some((known) => known.type === type)) return;
     const lines = program?.lastLines(40).split('\n') ?? [];

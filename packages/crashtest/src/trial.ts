@@ -11,7 +11,7 @@ import { Program } from './program.ts';
 import { Supervision, type SupervisionOptions } from './supervision.ts';
 
 export interface TrialOptions extends SupervisionOptions {
-  /** The differences that also appear without a fault, given time. */
+  /** The differences that also appear in a run without a fault, if it waits as long. */
   readonly lateKeys: ReadonlySet<string> | undefined;
   /** An undisturbed run with fewer writes since the start of the workload waits as if it had symptoms. */
   readonly writesMin?: number;

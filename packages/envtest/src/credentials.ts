@@ -2,14 +2,14 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createAuthority, issueCertificate, kubeconfigText } from '@kubelab/pki';
 
-/** The test chooses the authorizers, and every choice allows this group. */
+/** The test chooses the authorizers, and all of them allow this group. */
 const organizations = ['system:masters'];
 
 export type Credentials = Awaited<ReturnType<typeof createCredentials>>;
 
 /**
- * The certificates with which the members of one process know each other. envtest keeps the keys of its authorities to itself, so these
- * come from another one, whose key is never written.
+ * Creates the certificates with which the components in this process authenticate to each other. envtest does not share its CA keys, so
+ * these come from a separate CA, whose key is never written to disk.
  */
 export async function createCredentials(folder: string, nodes: readonly string[], nowMs: number) {
   const write = async (name: string, text: string): Promise<string> => {
@@ -17,7 +17,7 @@ export async function createCredentials(folder: string, nodes: readonly string[]
     return join(folder, name);
   };
   const authority = await createAuthority('kubelab-envtest', nowMs);
-  // One certificate serves the gRPC port and the kubelets' ports, and is the API server's when it calls a kubelet.
+  // One certificate is used for the gRPC port, for the kubelets' ports, and as the API server's client certificate for kubelets.
   const shared = await issueCertificate(
     authority,
     {

@@ -29,12 +29,12 @@ interface Cluster {
 }
 
 const POLL_MS = 25;
-/** The same on every machine, so that a test's pods fit on all or on none. */
+/** The capacity is fixed, so that scheduling results do not depend on the machine. */
 const NODE_CAPACITY = 'cpu=64,memory=256Gi,ephemeral-storage=1Ti,pods=250';
-/** No other instance stands by, and the usual ports would be those of every other test's cluster too. */
+/** There is no standby instance, and the default ports would clash with the clusters of other tests. */
 const ALONE = { 'leader-elect': false, 'secure-port': 0 };
 
-/** Starts controller manager, scheduler and kubelets in this process, and resolves when they work. */
+/** Starts the controller manager, the scheduler and the kubelets in this process, and resolves when they are running. */
 export async function startGuests(context: Context, cluster: Cluster): Promise<void> {
   const { flags, signal, fatal, onStop } = context;
   const { server, folder, nodes, credentials } = cluster;
@@ -56,7 +56,7 @@ export async function startGuests(context: Context, cluster: Cluster): Promise<v
     'service-cluster-ip-range': serviceRange,
     // Hollow nodes serve no DNS.
     'cluster-dns-ip': '',
-    // Go's clients accept a server's own certificate in place of its authority's.
+    // Go clients accept a server's own certificate in place of its CA certificate.
     'root-ca-file': servingFiles(flags).cert,
     'service-account-private-key-file': flags['service-account-signing-key-file'],
   });
@@ -82,7 +82,7 @@ export async function startGuests(context: Context, cluster: Cluster): Promise<v
   await untilWorking(context, cluster);
 }
 
-/** Waits until the controllers have made their first object and the nodes take pods. envtest has a time limit for this. */
+/** Waits until the controllers have created their first object and the nodes accept pods. envtest applies its own timeout. */
 async function untilWorking(context: Context, { server, nodes, credentials }: Cluster): Promise<void> {
   const kubeconfig = await credentials.kubeconfig('kubelab-envtest', server);
   const client = createClient(await loadKubeconfig(kubeconfig, { userAgent: 'kubelab-envtest' }), context);
@@ -100,7 +100,7 @@ async function untilWorking(context: Context, { server, nodes, credentials }: Cl
   }
 }
 
-/** A kubelet reports the port of its flag. If another program takes the port first, the start fails and envtest tries it again. */
+/** A kubelet publishes the port from its flag. If another program takes the port first, startup fails and envtest retries. */
 async function freePort(): Promise<number> {
   const probe = createServer().listen(0, '127.0.0.1');
   await once(probe, 'listening');

@@ -20,16 +20,16 @@ export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
   readArguments: async (argv) => withoutOtherReleasesGates(argv),
   async start(context) {
     const { flags, clock, onStop } = context;
-    // 1. A folder for the other members. envtest removes `--cert-dir` even if it has to kill this process.
+    // 1. Create a folder for the other components. envtest removes `--cert-dir` even if it has to kill this process.
     const folder = await mkdtemp(join(flags['cert-dir'] ?? tmpdir(), 'kubelab-'));
     onStop(() => rm(folder, { recursive: true, force: true }));
 
-    // 2. Their certificates.
+    // 2. Create their certificates.
     const nodes = Array.from({ length: flags.nodes }, (_, index) => `node-${index + 1}`);
     const credentials = await createCredentials(folder, nodes, clock.now());
     const { caFile, certFile, keyFile, tls } = credentials;
 
-    // 3. The API server, which starts them before it reports that it is healthy.
+    // 3. Start the API server, which starts the others before it reports that it is healthy.
     const toKubelets = {
       'kubelet-certificate-authority': caFile,
       'kubelet-client-certificate': certFile,

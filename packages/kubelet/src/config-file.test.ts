@@ -6,7 +6,7 @@ import { kubeletFlags } from './flags.ts';
 import { evictionThresholds } from './node/node-facts.ts';
 import { parseTaints } from './node/node-reporter.ts';
 
-test('a KubeletConfiguration gives the flags of its fields, and names the others', () => {
+test('a KubeletConfiguration is mapped to flags, and unsupported fields are reported', () => {
   const { values, ignored } = readKubeletConfig(`
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
@@ -43,7 +43,7 @@ staticPodPath: /manifests
   assert.deepEqual(ignored, ['cgroupDriver']);
 });
 
-test('a file without a kind has flags as keys; another kind, and turning tokens off, are refused', () => {
+test('a file without a kind uses flag names as keys, and other kinds and disabled token authentication are rejected', () => {
   assert.deepEqual(readKubeletConfig('max-pods: 5\r\n').values, { 'max-pods': 5 });
   assert.throws(() => readKubeletConfig('kind: Pod'), /its kind is "Pod", not KubeletConfiguration/);
   assert.throws(
@@ -52,7 +52,7 @@ test('a file without a kind has flags as keys; another kind, and turning tokens 
   );
 });
 
-test('/configz shows the flags as fields, with durations as texts and pairs as maps', () => {
+test('/configz shows the flags as fields, with durations as strings and pairs as maps', () => {
   const argv = ['--kubeconfig=k', '--node-ip=10.0.0.1', '--client-ca-file=ca', '--cluster-dns=10.96.0.10'];
   argv.push(
     '--eviction-hard=memory.available<1Gi',

@@ -17,7 +17,7 @@ import type { PodCidrFile } from './node/pod-cidr.ts';
 import { PodWorkers } from './pods/pod-workers.ts';
 import type { Runtime } from './runtime/types.ts';
 
-/** What a kubelet is given. */
+/** The options for creating a kubelet. */
 export interface KubeletOptions {
   readonly flags: KubeletFlags;
   readonly facts: NodeFacts;
@@ -40,11 +40,11 @@ export interface KubeletContext extends KubeletOptions {
   readonly nodeName: string;
   readonly informers: InformerFactory;
   readonly nodes: Informer<Node>;
-  /** The pods of this node. The list exists before every other part, so that each of them can ask it. */
+  /** The pods of this node. This is created first, so that every other part can use it. */
   readonly workers: PodWorkers;
-  /** False if the node spares the API server the writes that only say that all goes well. */
+  /** False if the node skips writes that only report normal progress, to reduce the load on the API server. */
   readonly tellsProgress: boolean;
-  /** True if a CNI plugin that somebody else installs provides the pod network. */
+  /** True if a separately installed CNI plugin provides the pod network. */
   readonly usesCniPlugin: boolean;
   readonly events: EventRecorder;
   readonly event: PodEvent;
@@ -54,7 +54,7 @@ export function createContext(options: KubeletOptions): KubeletContext {
   const { client, clock, flags, log, random } = options;
   const { nodeName } = options.facts;
   const informers = options.informers ?? createInformerFactory(client, { clock, log, random });
-  // Only the routes to other nodes' pods need other Nodes, and Kubernetes' own API server lets a kubelet read no Node but its own.
+  // Other Nodes are only needed for pod routes, and Kubernetes' own API server only lets a kubelet read its own Node.
   const nodes = flags['manage-network']
     ? informers.of(Node)
     : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { replaceFile } from './files.ts';
 
-test('of replacements at the same time all succeed and the last one stays, also after one has failed', async (t) => {
+test('concurrent replacements all succeed and the last one wins, even after a failure', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-files-'));
   t.after(() => rm(folder, { recursive: true }));
   const path = join(folder, 'node', 'state');

@@ -1,11 +1,11 @@
 import { readFile, rename, stat, writeFile } from 'node:fs/promises';
 
-/** The trimmed text of a file, or '' if it cannot be read, as where a kernel does not show it. */
+/** The trimmed text of a file, or '' if it cannot be read, for example because the kernel does not provide it. */
 export async function textOrEmpty(path: string): Promise<string> {
   return (await readFile(path, 'utf8').catch(() => '')).trim();
 }
 
-/** Returns undefined only if the file does not exist. State that cannot be read must not pass for none. */
+/** Returns undefined only if the file does not exist. Unreadable state must not be mistaken for missing state. */
 export function readState(path: string): Promise<string | undefined> {
   return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
@@ -16,7 +16,7 @@ export function readState(path: string): Promise<string | undefined> {
 /** The newest replacement of each file. A kubelet has only a few such files. */
 const replacements = new Map<string, Promise<void>>();
 
-/** Replaces a file in one step, so that neither a reader nor a crash finds a part of it. Calls for the same file take turns. */
+/** Replaces a file atomically, so that readers never see partial content, even after a crash. Calls for the same file are serialized. */
 export function replaceFile(path: string, text: string, mode = 0o600): Promise<void> {
   const replace = async () => {
     await writeFile(`${path}.new`, text, { mode, flush: true });

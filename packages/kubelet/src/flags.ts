@@ -8,7 +8,7 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { EVICTION_HARD_DEFAULT } from './core/eviction-thresholds.ts';
 
 export interface KubeletFlagSpec extends FlagSpec {
-  /** The field of a `KubeletConfiguration` that `--config` sets it by and `/configz` shows it as. */
+  /** The corresponding `KubeletConfiguration` field, for `--config` and `/configz`. */
   readonly field?: string;
 }
 
@@ -204,7 +204,7 @@ export const kubeletFlags = {
     description: 'the folder in which device plugins, DRA drivers and CSI drivers find the kubelet',
   },
 
-  // The network of pods
+  // Pod networking
   'manage-network': {
     type: 'boolean',
     default: true,

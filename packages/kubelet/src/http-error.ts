@@ -1,4 +1,4 @@
-/** An answer other than success, with the sentence that the client prints. */
+/** An error response, with the message that the client prints. */
 export class HttpError extends Error {
   readonly status: number;
   constructor(status: number, message: string) {

@@ -100,7 +100,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
     await remove('dongled');
   });
 
-  test('the node tells its engine and is Ready', async () => {
+  test('the node reports its container runtime and is Ready', async () => {
     const node = await eventually('Ready', () => {
       const found = client.objects(Node)[0];
       return getCondition(found?.status?.conditions, 'Ready')?.status === 'True' ? found : undefined;
@@ -108,7 +108,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
     assert.match(node.status?.nodeInfo?.containerRuntimeVersion ?? '', /^docker:\/\/\d+/);
   });
 
-  test('a pod with environment and volumes runs with all it asked for', async () => {
+  test('a pod gets its environment variables and volumes', async () => {
     client.seed(ConfigMap, {
       metadata: { name: 'conf', namespace: 'default' },
       data: { color: 'blue', 'a.txt': 'file' },
@@ -176,7 +176,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
     );
   });
 
-  test('a pod whose image is nowhere waits in ErrImageNeverPull and ErrImagePull', async () => {
+  test('a pod whose image does not exist waits in ErrImageNeverPull or ErrImagePull', async () => {
     await client.create(Pod, testPod('never', {}, { image: 'nothing:1', imagePullPolicy: 'Never' }));
     await eventually('the reason', () => container('never')?.state?.waiting?.reason === 'ErrImageNeverPull');
     await client.create(Pod, testPod('pull', {}, { image: 'localhost:1/nothing:1' }));
@@ -189,7 +189,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
     await remove('pull');
   });
 
-  test('a missing ConfigMap keeps the container in CreateContainerConfigError until it is there', async () => {
+  test('a missing ConfigMap keeps the container in CreateContainerConfigError until it is created', async () => {
     const env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'late', key: 'a' } } }];
     await client.create(Pod, testPod('late', {}, { command: ['sleep', '1000'], env }));
     const waiting = await eventually('the reason', () => {
@@ -238,7 +238,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
     await remove('probed');
   });
 
-  test('a pod is ended gracefully: preStop, TERM, and its own last words', async () => {
+  test('a pod terminates gracefully with preStop, SIGTERM and its termination message', async () => {
     const script =
       'trap "echo bye > /dev/termination-log; exit 0" TERM; echo up; while true; do sleep 0.1; done';
     await client.create(
@@ -301,7 +301,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
     await remove('thief');
   });
 
-  test('POD-2 a kubelet that starts again finds its pods running and touches nothing', async () => {
+  test('POD-2 a restarted kubelet finds its running pods and leaves them alone', async () => {
     await client.create(Pod, testPod('steady', {}, { command: ['sleep', '1000'] }));
     const before = await isPhase('steady', 'Running');
     await running.stop();
@@ -313,7 +313,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
     await remove('after');
   });
 
-  test('an engine that dies makes the node NotReady; when it is back, every pod is made anew', async () => {
+  test('the node is NotReady while the engine is down, and every pod is recreated when it returns', async () => {
     const before = pod('steady')?.status?.containerStatuses?.[0];
     const foreign = await own.engine.createContainer({
       Image: 'busybox:test',

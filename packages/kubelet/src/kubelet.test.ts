@@ -36,7 +36,7 @@ function isPhase(test: TestKubelet, name: string, phase: string) {
   });
 }
 
-test('a kubelet that keeps no routes asks for no Node but its own, as Kubernetes’ API server demands', async () => {
+test('a kubelet without routes only reads its own Node, as Kubernetes’ API server requires', async () => {
   const client = new FakeKubeClient({ clock: realClock });
   const selectors = new Set<string | undefined>();
   const list = client.list.bind(client);
@@ -71,7 +71,7 @@ test('without its CNI plugin a node is NotReady, and starts only pods on the hos
   await isPhase(started, 'web', 'Running');
 });
 
-test('a Node that people create by hand is taken up, also in place of one that they have deleted', async () => {
+test('a manually created Node is adopted, even if it replaces a deleted one', async () => {
   const { client } = await start({ registerNode: false });
   const status = () => getCondition(client.find(Node, NODE_NAME)?.status?.conditions, 'Ready')?.status;
   for (const round of ['first', 'second']) {
@@ -107,7 +107,7 @@ test('a node is registered with upstream labels, is Ready once its pod CIDR is k
   await eventually('its renewal', () => client.objects(Lease)[0]?.spec.renewTime !== lease.spec.renewTime);
 });
 
-test('a node that others gave up says again that it is Ready', async () => {
+test('a node that was marked as unreachable reports Ready again', async () => {
   const { client } = await start();
   const ready = () => getCondition(client.objects(Node)[0]?.status?.conditions, 'Ready');
   await eventually('Ready', () => ready()?.status === 'True');
@@ -120,7 +120,7 @@ test('a node that others gave up says again that it is Ready', async () => {
   await eventually('Ready again', () => ready()?.status === 'True' && ready()?.reason === 'KubeletReady');
 });
 
-test('a bound pod runs: phase, conditions, address, container status', async () => {
+test('a bound pod runs and reports its phase, conditions, IP and container status', async () => {
   const running = await start();
   await running.client.create(Pod, testPod('web'));
   const pod = await isPhase(running, 'web', 'Running');
@@ -154,7 +154,7 @@ test('a bound pod runs: phase, conditions, address, container status', async () 
   );
 });
 
-test('WORKER-2 a deleted pod leaves the API after its containers are gone', async () => {
+test('WORKER-2 a deleted pod is removed from the API after its containers are gone', async () => {
   const running = await start();
   await running.client.create(Pod, testPod('web'));
   await isPhase(running, 'web', 'Running');
@@ -198,7 +198,7 @@ test('a failing container is restarted at once, then waits in CrashLoopBackOff',
   );
 });
 
-test('POD-1 init containers run one after another before the rest; a finished job succeeds', async () => {
+test('POD-1 init containers run in order before the others, and a finished job succeeds', async () => {
   const running = await start();
   const runtime = running.runtime as HollowRuntime;
   const job = testPod('job', {
@@ -230,7 +230,7 @@ test('POD-1 init containers run one after another before the rest; a finished jo
   assert.equal(pod.status?.podIP, '10.244.1.2');
 });
 
-test('a pod that asks for more than the node has is refused with OutOfcpu', async () => {
+test('a pod that requests more than the node has is rejected with OutOfcpu', async () => {
   const running = await start({ capacity: { cpu: '1', memory: '1Gi', pods: '10' } });
   const big = { resources: { requests: { cpu: '700m' } } };
   await running.client.create(Pod, testPod('a', {}, big));
@@ -241,7 +241,7 @@ test('a pod that asks for more than the node has is refused with OutOfcpu', asyn
   assert.match(refused.status?.message ?? '', /requested: 700, used: 700, capacity: 1000/);
 });
 
-test('MANAGER-1 containers of a pod that the API no longer has are removed once both sides are known', async () => {
+test('MANAGER-1 containers of a deleted pod are removed once both the API and the runtime have been listed', async () => {
   const first = await startTestKubelet();
   await first.client.create(Pod, testPod('web'));
   await isPhase(first, 'web', 'Running');
@@ -251,7 +251,7 @@ test('MANAGER-1 containers of a pod that the API no longer has are removed once 
   await eventually('nothing is left', async () => (await second.runtime.listPods()).sandboxes.length === 0);
 });
 
-test('POD-2 a kubelet that starts again leaves healthy containers alone', async () => {
+test('POD-2 a restarted kubelet leaves healthy containers alone', async () => {
   const first = await startTestKubelet();
   await first.client.create(Pod, testPod('web'));
   const before = await isPhase(first, 'web', 'Running');
@@ -289,7 +289,7 @@ test('activeDeadlineSeconds ends a pod with DeadlineExceeded', async () => {
   assert.equal(pod.status?.reason, 'DeadlineExceeded');
 });
 
-test('WORKER-1 updates that come during a pass lead to another pass, never to a second one beside it', async () => {
+test('WORKER-1 updates during a pass trigger another pass, never a concurrent one', async () => {
   const running = await start();
   const runtime = running.runtime as HollowRuntime;
   const run = runtime.runPodSandbox.bind(runtime);
@@ -309,7 +309,7 @@ test('WORKER-1 updates that come during a pass lead to another pass, never to a 
   assert.equal(sandboxCount, 1);
 });
 
-test('a pod that is deleted while its image is on the way does not wait for it', async () => {
+test('a pod that is deleted during an image pull does not wait for the pull', async () => {
   const running = await start({
     imageSources: [
       {
@@ -328,7 +328,7 @@ test('a pod that is deleted while its image is on the way does not wait for it',
   await eventually('it is gone', () => podOf(running, 'web') === undefined);
 });
 
-test('30 pods at once all run, and the lease is renewed meanwhile', async () => {
+test('30 pods start concurrently while the lease keeps being renewed', async () => {
   const running = await start();
   for (let i = 0; i < 30; i++) await running.client.create(Pod, testPod(`p${i}`));
   await eventually('all run', () =>
@@ -338,7 +338,7 @@ test('30 pods at once all run, and the lease is renewed meanwhile', async () => 
   assert.equal(ips.size, 30);
 });
 
-test('a hollow node without files and progress runs pods, and still says why one cannot start', async () => {
+test('a hollow node without files or progress updates runs pods, and still reports why one cannot start', async () => {
   const test = await start({ flags: { 'hollow-pod-files': false, 'hollow-progress': false } });
   const token = { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
   const volumeMounts = [{ name: 'token', mountPath: '/token', subPath: 'token' }];
@@ -357,7 +357,7 @@ test('a hollow node without files and progress runs pods, and still says why one
   assert.deepEqual(await readdir(test.rootDir), []);
 });
 
-test('MANAGER-2 a pod that has failed runs again when it is put back with its uid', async () => {
+test('MANAGER-2 a failed pod runs again when it is restored with the same uid', async () => {
   const started = await start();
   const { client, runtime } = started;
   const { metadata, spec } = await client.create(Pod, testPod('web'));

@@ -33,13 +33,13 @@ export interface Kubelet {
   readonly terminations: Tally;
   /** Runs until the signal is aborted. The pods keep running. `onJoined` is called when the node is registered and knows its pods. */
   run(signal: AbortSignal, onJoined?: () => void): Promise<void>;
-  /** To be called before the node ends. Resolves when its pods have ended or their time is over. */
+  /** Call this before the node shuts down. Resolves when its pods have terminated or their grace period is over. */
   shutDown(periods: ShutdownPeriods): Promise<void>;
 }
 
 /**
- * Puts the kubelet together. Each part only knows those above it, and none opens a connection before `run`. The result can be used at once,
- * or awaited to learn before `run` whether the optional parts reject their flags.
+ * Assembles the kubelet. Each part only depends on earlier ones, and none opens a connection before `run`. The result can be used
+ * immediately, or awaited to find out before `run` whether the optional parts reject their flags.
  */
 export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubelet & Promise<Kubelet> {
   const context = createContext('flags' in options ? options : fromReleased(options));
@@ -77,12 +77,12 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     statuses,
   });
 
-  // What keeps the machine from filling up. Containers without processes use nothing of it.
+  // Eviction and garbage collection, which hollow nodes do not need.
   const caretakers = runtime.isHollow ? [] : createCaretakers(context, reporter, volumes);
 
   async function run(signal: AbortSignal, onJoined?: () => void): Promise<void> {
     await loaded;
-    // 1. What works without an API server: the container runtime and static pods.
+    // 1. The container runtime and static pods, which work without an API server.
     const loops = [pods.run(signal)];
     for (const part of parts) await part.start?.(signal);
     await watchManifests({ ...context, headers, onPods: (found) => pods.setStaticPods(found) }, signal);

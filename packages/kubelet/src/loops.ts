@@ -36,11 +36,11 @@ export function untilItWorks<T>(work: () => Promise<T>): () => Promise<T> {
     }));
 }
 
-/** The pause of a loop that others can cut short. */
+/** A sleep between loop iterations that can be interrupted. */
 export class Pause {
   #woken = new AbortController();
 
-  /** Ends the present pause, or else the next one as soon as it begins. */
+  /** Interrupts the current sleep, or the next one if the loop is not sleeping. */
   wake(): void {
     this.#woken.abort();
   }

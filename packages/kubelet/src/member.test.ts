@@ -23,7 +23,7 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-test('two hollow kubelets in one process have their own pods and ports, and stop one by one', async (t) => {
+test('two hollow kubelets in one process have their own pods and ports, and stop independently', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelet-members-'));
   t.after(() => rm(folder, { recursive: true, force: true }));
   const now = Date.now();
@@ -38,7 +38,7 @@ test('two hollow kubelets in one process have their own pods and ports, and stop
     },
     now,
   );
-  // Static pods need no API server, so one that refuses everything will do.
+  // Static pods need no API server, so one that refuses all connections is enough.
   const api = createSecureServer({ ...pair, allowHTTP1: true }, (_, response) => {
     response.writeHead(403, { 'content-type': 'application/json' }).end(JSON.stringify(FORBIDDEN));
   });

@@ -23,17 +23,17 @@ export const kubelet: Member = {
   start,
 };
 
-/** A kubelet that also stops, and ends its pods first, when the listener that `onShutdown` gets is called. */
+/** Defines a kubelet that terminates its pods and stops when the listener passed to `onShutdown` is called. */
 export function kubeletUntil(onShutdown: (listener: () => void) => void): Member {
   return { ...kubelet, start: (context) => start(context, onShutdown) };
 }
 
-/** The kubelets of one process that join the cluster at a time. If hundreds did, their requests would time out and be repeated. */
+/** How many kubelets in one process may join the cluster concurrently. With hundreds, requests would time out and be retried. */
 const JOINING_MAX = 8;
 /** A kubelet that cannot join, perhaps because it is cut off, lets the next one try after this time. */
 const TURN_MS = 10_000;
 
-/** Makes kubelets like `kubeletUntil` does, for one process. They start in turns. */
+/** Like `kubeletUntil`, but for many kubelets in one process, whose startup is staggered. */
 export function kubeletsInTurns(): typeof kubeletUntil {
   const turns = new Semaphore(JOINING_MAX);
   return (onShutdown) => ({
@@ -44,7 +44,7 @@ export function kubeletsInTurns(): typeof kubeletUntil {
         signal.throwIfAborted();
         const turn = new Pause();
         await start(context, onShutdown, () => turn.wake());
-        // The member's own clock stands still while it is paused.
+        // The component's own clock stops while it is paused.
         await turn.take(realClock, TURN_MS, signal);
       }),
   });

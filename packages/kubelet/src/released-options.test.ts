@@ -14,13 +14,13 @@ import { systemInfo } from './node/system-info.ts';
 import { HollowRuntime } from './runtime/hollow/hollow-runtime.ts';
 import { NODE_NAME, testPod } from './testing/test-kubelet.ts';
 
-test('createKubelet takes the options and runtimes of commits 944ecd7 and f39ed481, and its result runs pods without being awaited', async (t) => {
+test('createKubelet accepts the options and runtimes of earlier releases, and runs pods without being awaited', async (t) => {
   const client = new FakeKubeClient({ clock, gracefulPods: true });
   const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-test-'));
   const podCidr = new PodCidrFile(undefined);
   await podCidr.set('10.244.1.0/24');
   const runtime = new HollowRuntime({ clock, podCidr: () => podCidr.cidr });
-  // The runtime as those commits defined it: the version is an object, and later methods are missing.
+  // The released `Runtime` interface: the version is an object, and newer methods are missing.
   const unconfined: unknown[] = [];
   const createContainer = runtime.createContainer.bind(runtime);
   runtime.createContainer = (sandboxId, config) => {

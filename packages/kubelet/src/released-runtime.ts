@@ -1,11 +1,11 @@
-/** Adapts a `Runtime` that was written for commit 944ecd7 or f39ed481. */
+/** Adapts a runtime that was written for an earlier release's `Runtime` interface. */
 import { registryOf } from './core/image-names.ts';
 import { type Runtime, RuntimeError } from './runtime/types.ts';
 
 const unsupported = (what: string) => () =>
   Promise.reject(new RuntimeError('refused', `the container runtime does not support ${what}`));
 
-/** For the methods that 944ecd7 did not require. */
+/** Defaults for the methods that the first release did not require. */
 const DEFAULTS = {
   updateContainerResources: unsupported('resizing'),
   portForward: unsupported('port forwarding'),

@@ -10,7 +10,7 @@ function proc(map: string, capabilities = '000001ffffffffff', score = '200') {
   return (path: string) => Promise.resolve(files[path.replace('/proc/self/', '')] ?? map);
 }
 
-test('a user namespace is recognized by its map, and a system without one has none', async () => {
+test('a user namespace is detected from its id map, and a missing map means none', async () => {
   const found = await Promise.all([HOST, ROOTLESS, ''].map((map) => isInUserNamespace(proc(map))));
   assert.deepEqual(found, [false, true, false]);
 });
@@ -21,7 +21,7 @@ test("only the host's root may give containers a lower OOM score than its own", 
   assert.equal(await lowestOomScore(proc(ROOTLESS)), 200);
 });
 
-test('an id outside the user namespace is named', async () => {
+test('an id outside the user namespace is reported', async () => {
   const problem = (map: string, runAsUser: number, fsGroup: number) => {
     const spec = {
       securityContext: { fsGroup },

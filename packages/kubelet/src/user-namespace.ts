@@ -1,4 +1,4 @@
-/** What a node may not do in a user namespace, which is where a rootless engine runs it. */
+/** Restrictions on a node that runs in a user namespace, as it does with rootless Docker. */
 import type { PodObject } from './core/types.ts';
 import { textOrEmpty } from './files.ts';
 
@@ -20,7 +20,7 @@ export async function isInUserNamespace(read: Reader = textOrEmpty): Promise<boo
   return (await mappedIds('uid', read)) !== undefined;
 }
 
-/** The lowest OOM score that processes of this node may get: less than their parent's needs a capability in the host's namespace. */
+/** The lowest OOM score that this node can assign. Going below the parent's score needs a capability in the host's user namespace. */
 export async function lowestOomScore(read: Reader = textOrEmpty): Promise<number> {
   const [, mask = '0'] = /^CapEff:\s*([0-9a-f]+)$/m.exec(await read('/proc/self/status')) ?? [];
   const hasCapability = ((BigInt(`0x${mask}`) >> CAP_SYS_RESOURCE) & 1n) === 1n;

@@ -36,12 +36,12 @@ suite('balancer', () => {
         .on('error', () => undefined);
     });
 
-  test('connections go to the backends in turn, bytes and half-close pass both ways', async () => {
+  test('connections are distributed round-robin, and data and half-close are forwarded in both directions', async () => {
     const port = await balance([(await backend('a')).port, (await backend('b')).port]);
     assert.deepEqual([await talk(port, 'x'), await talk(port, 'y')].sort(), ['a;x', 'b;y']);
   });
 
-  test('LB-1 a dead backend is skipped, and with none alive the connection closes', async () => {
+  test('LB-1 a dead backend is skipped, and the connection is closed if all are dead', async () => {
     const [a, b] = [await backend('a'), await backend('b')];
     const port = await balance([a.port, b.port]);
     a.server.close();
@@ -50,7 +50,7 @@ suite('balancer', () => {
     assert.equal(await talk(port, 'z'), '');
   });
 
-  test('addresses are host:port, IPv6 in brackets', () => {
+  test('addresses are host:port, with IPv6 hosts in brackets', () => {
     assert.deepEqual(parseAddress('[::1]:6443'), { host: '::1', port: 6443 });
     for (const bad of ['a', 'a:b', 'a:99999', ':1']) assert.equal(parseAddress(bad), undefined, bad);
   });

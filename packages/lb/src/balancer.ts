@@ -84,7 +84,7 @@ export class Balancer {
         allowHalfOpen: true,
         noDelay: true,
         timeout: this.#options.connectTimeoutMs,
-        // Connections to the other backends must not wait for the name of one that does not run.
+        // A slow DNS lookup for a stopped backend must not delay connections to the others.
         lookup: lookupOnce,
       });
       const give = (result: Socket | undefined) => {

@@ -11,7 +11,7 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Starts a balancer in front of a backend that says this name. */
+/** Starts a balancer in front of a backend that responds with this name. */
 async function startWith(t: TestContext, name: string) {
   const [backend, placeholder] = [createServer((socket) => socket.end(name)), createServer()];
   t.after(() => backend.close());
@@ -24,7 +24,7 @@ async function startWith(t: TestContext, name: string) {
   };
 }
 
-test('two balancers in one process have their own backends, and stop one by one', async (t) => {
+test('two balancers in one process have their own backends, and stop independently', async (t) => {
   const [one, two] = [await startWith(t, 'one'), await startWith(t, 'two')];
   assert.deepEqual([await one.ask(), await two.ask()], ['one', 'two']);
   await one.member.stop();

@@ -54,7 +54,7 @@ export const lb: ComponentOptions<typeof flags> = {
     }
     const pki = flags['pki-dir'];
     const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
-    // The balancer goes on without metrics.
+    // The balancer keeps running without metrics.
     await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
       log.error('metrics are not served', { err }),
     );

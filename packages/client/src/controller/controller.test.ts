@@ -31,7 +31,7 @@ function setUp(reconcile: (key: string) => Promise<Result>, workers = 1) {
   return { clock, client, stop, run, maps };
 }
 
-test('a pass runs only after the caches are filled, and again for every change', async () => {
+test('a pass runs only after the caches have synced, and again for every change', async () => {
   const seen: [string, string | undefined][] = [];
   const { clock, client, stop, run, maps } = setUp(async (key) => {
     seen.push([key, maps.get(key)?.data?.['x']]);
@@ -50,7 +50,7 @@ test('a pass runs only after the caches are filled, and again for every change',
   await running;
 });
 
-test('a key that rests gets one pass for all changes meanwhile, and holds up no other key', async () => {
+test('a delayed key gets one pass for all changes during the delay, and does not block other keys', async () => {
   const seen: string[] = [];
   const { clock, client, stop, run } = setUp(async (key) => {
     seen.push(key);
@@ -71,7 +71,7 @@ test('a key that rests gets one pass for all changes meanwhile, and holds up no 
   await running;
 });
 
-test('a pass that throws is made again with growing pauses; success ends that', async () => {
+test('a pass that throws is retried with backoff until it succeeds', async () => {
   let passCount = 0;
   const { clock, client, stop, run } = setUp(async () => {
     if (++passCount < 4) throw new Error('not yet');
@@ -92,7 +92,7 @@ test('a pass that throws is made again with growing pauses; success ends that', 
   await running;
 });
 
-test('requeueAfterMs asks for another pass; a terminal error for none', async () => {
+test('requeueAfterMs schedules another pass, and a terminal error does not', async () => {
   let passCount = 0;
   const { clock, client, stop, run } = setUp(async () => {
     passCount++;
@@ -109,7 +109,7 @@ test('requeueAfterMs asks for another pass; a terminal error for none', async ()
   await running;
 });
 
-test('WQ-2 one key is never in two passes, two keys may be', async () => {
+test('WQ-2 different keys are processed concurrently, but the same key never is', async () => {
   const running = new Set<string>();
   let together = 0;
   const { clock, client, stop, run } = setUp(async (key) => {
@@ -131,7 +131,7 @@ test('WQ-2 one key is never in two passes, two keys may be', async () => {
   await ended;
 });
 
-test('a broken invariant ends the controller instead of being retried', async () => {
+test('a broken invariant stops the controller instead of being retried', async () => {
   const { clock, client, run } = setUp(async () => {
     throw new AssertionError('X-1');
   });

@@ -38,7 +38,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
   const { clock } = deps;
   const log = deps.log.child({ controller: spec.name });
   const queue = new WorkQueue({ clock });
-  /** The writes for which a key waits. Those of a pass that has asked to be repeated later only count if there are no others. */
+  /** The writes that caused each key to be queued. The causes of a delayed requeue are only used if there are no others. */
   const queuedFor = new Map<ObjectKey, readonly Cause[]>();
   const delayedFor = new Map<ObjectKey, readonly Cause[]>();
   const remember = (key: ObjectKey, causes: readonly Cause[]) => {
@@ -67,7 +67,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
     }
   }
 
-  /** Returns the time for which the key is to rest. */
+  /** Returns the minimum delay before the key's next pass. */
   async function pass(key: ObjectKey, stop: AbortSignal): Promise<number | undefined> {
     const context = new PassContext(key, log, clock, stop);
     const origin = new Origin(spec.name, queuedFor.get(key) ?? delayedFor.get(key) ?? NO_CAUSES); // CAUSE-1
@@ -102,7 +102,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
   }
 }
 
-/** Most passes find nothing to do, and a logger and a signal would cost more than they. So both are only made when they are asked for. */
+/** The logger and the signal are created lazily, because they cost more than a typical pass, which has nothing to do. */
 class PassContext implements ReconcileContext {
   readonly #key: ObjectKey;
   readonly #parent: Logger;
@@ -151,7 +151,7 @@ function queueMetrics(name: string, queue: WorkQueue): MetricFamily[] {
   ];
 }
 
-/** Starts the informers, waits for their first lists, then runs every controller until the signal. */
+/** Starts the informers, waits for their caches to sync, and runs every controller until the signal is aborted. */
 export async function runControllers(
   controllers: readonly Controller[],
   informers: InformerFactory,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { Expectations } from './expectations.ts';
 
-test('EXP-1 not met until every creation and deletion was observed', () => {
+test('EXP-1 expectations are not met until every creation and deletion has been observed', () => {
   const expectations = new Expectations(new FakeClock());
   assert.ok(expectations.areMet('a'));
   expectations.expect('a', { creations: 2, deletions: ['x'] });
@@ -18,7 +18,7 @@ test('EXP-1 not met until every creation and deletion was observed', () => {
   assert.ok(!expectations.areMet('a'), 'an early observation is not saved up');
 });
 
-test('EXP-1 after five minutes the cache is believed again', async () => {
+test('EXP-1 expectations expire after five minutes', async () => {
   const clock = new FakeClock();
   const expectations = new Expectations(clock);
   expectations.expectDeletions('a', ['x']);

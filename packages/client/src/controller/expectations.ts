@@ -29,7 +29,7 @@ export class Expectations {
     this.#clock = clock;
   }
 
-  /** To be called before the first write of a pass. Adds to the expectations that are still open. */
+  /** Call this before the first write of a pass. Adds to any pending expectations. */
   expect(key: ObjectKey, what: { readonly creations?: number; readonly deletions?: Iterable<string> }): void {
     const open = this.areMet(key) ? undefined : this.#byKey.get(key);
     this.#byKey.set(key, {
@@ -45,12 +45,12 @@ export class Expectations {
     this.expect(key, { deletions });
   }
 
-  /** To be called when the cache has shown a new object of this controller, or when a creation has failed. */
+  /** Call this when a new object of this controller appears in the cache, or when a creation has failed. */
   creationObserved(key: ObjectKey, count = 1): void {
     const expected = this.#byKey.get(key);
     if (expected !== undefined) expected.createCount = Math.max(0, expected.createCount - count);
   }
-  /** To be called when the cache has shown that an object is gone or marked for deletion, or when a deletion has failed. */
+  /** Call this when the cache shows that an object is deleted or terminating, or when a deletion has failed. */
   deletionObserved(key: ObjectKey, deleted: string): void {
     this.#byKey.get(key)?.deletions.delete(deleted);
   }

@@ -8,7 +8,7 @@ function setUp() {
   return { clock, queue: new WorkQueue({ clock }) };
 }
 
-test('WQ-1 a key added many times is worked on once', async () => {
+test('WQ-1 a key that is added many times is processed once', async () => {
   const { queue } = setUp();
   for (let i = 0; i < 5; i++) queue.add('a');
   queue.add('b');
@@ -18,7 +18,7 @@ test('WQ-1 a key added many times is worked on once', async () => {
   assert.equal(queue.depth, 0);
 });
 
-test('WQ-2 a key added while in work comes again only after it is done', async () => {
+test('WQ-2 a key that is added while being processed is queued again after done', async () => {
   const { queue } = setUp();
   queue.add('a');
   assert.equal(await queue.get(), 'a');
@@ -35,12 +35,12 @@ test('WQ-2 a key added while in work comes again only after it is done', async (
   assert.equal(queue.depth, 0);
 });
 
-test('WQ-2 done for a key that is not in work is a bug', () => {
+test('WQ-2 calling done for a key that is not being processed throws', () => {
   const { queue } = setUp();
   assert.throws(() => queue.done('a'), /WQ-2/);
 });
 
-test('WQ-3 of several delayed adds the earliest counts and an add at once overtakes them', async () => {
+test('WQ-3 the earliest of several delayed adds wins, and an immediate add replaces them', async () => {
   const { clock, queue } = setUp();
   queue.addAfter('a', 1000);
   queue.addAfter('a', 100);
@@ -57,7 +57,7 @@ test('WQ-3 of several delayed adds the earliest counts and an add at once overta
   assert.equal(clock.pendingTimers, 0);
 });
 
-test('failures of one key are spaced 5 ms, 10 ms, 20 ms, … to 30 s and start anew after a success', async () => {
+test("a key's backoff doubles from 5 ms to 30 s, and resets after a success", async () => {
   const { clock, queue } = setUp();
   const delays: number[] = [];
   for (let i = 0; i < 16; i++) {
@@ -73,7 +73,7 @@ test('failures of one key are spaced 5 ms, 10 ms, 20 ms, … to 30 s and start a
   assert.equal(queue.failureCount('a'), 0);
 });
 
-test('shutting down drops what waits and releases those who wait', async () => {
+test('shutting down drops queued keys and wakes waiting workers', async () => {
   const { clock, queue } = setUp();
   const waiting = queue.get();
   queue.addAfter('a', 10);

@@ -33,7 +33,7 @@ export class WorkQueue {
   readonly #failureCounts = new Map<ObjectKey, number>();
   readonly #getters: ((key: ObjectKey | undefined) => void)[] = [];
   #isShutDown = false;
-  /** Number of added keys since the start without duplicates, and of those added after a failure. */
+  /** The total number of adds, excluding duplicates, and the number of retries. */
   addCount = 0;
   retryCount = 0;
 
@@ -61,7 +61,7 @@ export class WorkQueue {
     if (this.#dirty.has(key)) return; // The key is already queued (WQ-1).
     this.#dirty.add(key);
     this.addCount++;
-    if (!this.#processing.has(key)) this.#offer(key); // Otherwise it waits for that worker (WQ-2).
+    if (!this.#processing.has(key)) this.#offer(key); // If the key is being processed, `done` queues it again (WQ-2).
   }
   // #endregion
 
@@ -75,7 +75,7 @@ export class WorkQueue {
     this.#waiting.set(key, { dueMs, timer: this.#clock.setTimer(delayMs, () => this.add(key)) });
   }
 
-  /** To be called after a failure: adds the key again, with a longer delay each time. */
+  /** Requeues a key after a failure, with exponential backoff. */
   addRateLimited(key: ObjectKey): void {
     const failureCount = this.failureCount(key);
     this.#failureCounts.set(key, failureCount + 1);
@@ -83,7 +83,7 @@ export class WorkQueue {
     this.addAfter(key, Math.min(this.#backoffFirstMs * 2 ** failureCount, this.#backoffMaxMs));
   }
 
-  /** To be called after a success: resets the delay. */
+  /** Resets a key's backoff after a success. */
   forget(key: ObjectKey): void {
     this.#failureCounts.delete(key);
   }

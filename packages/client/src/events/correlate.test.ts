@@ -7,7 +7,7 @@ function judge(correlator: EventCorrelator, name: string) {
   return correlator.judge({ about, type: 'Normal', reason: 'Started', message: 'started', nowMs: 0 });
 }
 
-test('EVT-4 of more than a thousand objects the longest unused are forgotten first', () => {
+test('EVT-4 the least recently used objects are evicted when there are more than a thousand', () => {
   const correlator = new EventCorrelator();
   const raise = (name: string) => {
     const verdict = judge(correlator, name);

@@ -3,7 +3,7 @@
  * EventCorrelator.
  * Invariants
  *   EVT-1  a repeated event (equal except for the time) increases the count of one object
- *   EVT-2  more than SIMILAR_MAX events of one object and reason with ever new messages within the interval
+ *   EVT-2  more than SIMILAR_MAX events of one object and reason with different messages within the interval
  *          become one "combined" event
  *   EVT-3  one object may raise BURST_MAX events, then one each REFILL_MS
  *   EVT-4  the memory is limited; the least recently used entry is dropped first
@@ -63,7 +63,7 @@ export class EventCorrelator {
     return { action: 'count', key, message, series };
   }
 
-  /** To be called when the server has stored this object. */
+  /** Call this when the server has stored the event. */
   remember(key: string, series: EventSeries): void {
     this.#series.set(key, series);
   }

@@ -43,7 +43,7 @@ test('an event names the object, the component and the times', async () => {
   assert.equal(event?.count, 1);
 });
 
-test('EVT-1 the same event again counts up', async () => {
+test('EVT-1 a repeated event increments the count', async () => {
   const { clock, client, raise } = setUp();
   await raise('no room');
   await clock.advance(3000);
@@ -56,7 +56,7 @@ test('EVT-1 the same event again counts up', async () => {
   assert.equal(events[0]?.firstTimestamp, '2026-01-01T00:00:00Z');
 });
 
-test('EVT-1 an event that expired on the server is made anew', async () => {
+test('EVT-1 an event that expired on the server is recreated', async () => {
   const { client, raise } = setUp();
   await raise('no room');
   const { name = '' } = client.objects(Event)[0]?.metadata ?? {};
@@ -65,7 +65,7 @@ test('EVT-1 an event that expired on the server is made anew', async () => {
   assert.equal(client.objects(Event)[0]?.count, 1);
 });
 
-test('EVT-2 ever new messages become one combined event', async () => {
+test('EVT-2 many different messages are combined into one event', async () => {
   const { client, raise } = setUp();
   for (let i = 0; i < 15; i++) await raise(`no room for ${i}`);
   const events = client.objects(Event);
@@ -74,7 +74,7 @@ test('EVT-2 ever new messages become one combined event', async () => {
   assert.equal(events.at(-1)?.count, 5);
 });
 
-test('EVT-3 one object may not flood; others still speak; time refills', async () => {
+test('EVT-3 events are rate limited per object, and the limit recovers over time', async () => {
   const { clock, client, raise, pod } = setUp();
   for (let i = 0; i < 60; i++) await raise('no room');
   assert.equal(client.objects(Event)[0]?.count, 25);
@@ -85,7 +85,7 @@ test('EVT-3 one object may not flood; others still speak; time refills', async (
   assert.equal(client.objects(Event)[0]?.count, 26);
 });
 
-test('a lost server is tried again, a refusal is not, and nobody waits for either', async () => {
+test('connection errors are retried, rejections are not, and neither blocks the caller', async () => {
   const { clock, client, raise } = setUp();
   client.intercept(failing({ verb: 'create' }, new TransportError('x', 'reset', { maybeSent: true }), 2));
   await raise('first');
@@ -100,7 +100,7 @@ test('a lost server is tried again, a refusal is not, and nobody waits for eithe
   assert.equal(clock.pendingTimers, 0);
 });
 
-test('two components that draw the same name for their events both get theirs recorded', async () => {
+test('both events are recorded when two components generate the same event name', async () => {
   const { clock, client, raise, pod } = setUp();
   const kubelet = createEventRecorder(client, {
     component: 'kubelet',

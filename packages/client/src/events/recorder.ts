@@ -13,7 +13,7 @@ export interface EventRecorderOptions extends RuntimeDeps {
   readonly signal?: AbortSignal;
 }
 
-/** Events are only hints, so further ones are dropped while this many wait to be sent. */
+/** Events are best effort, so new ones are dropped when this many are pending. */
 const PENDING_MAX = 1000;
 const SEND_ATTEMPTS_MAX = 4;
 const SEND_RETRY_MS = 1_000;
@@ -47,7 +47,7 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
     const verdict = correlator.judge(event);
     if (verdict.action === 'drop') return;
     const newName = () => `${event.about.name}.${uniqueSuffix(event.nowMs)}`;
-    // After a lost answer the name is kept, so that the event is not created twice.
+    // If the response was lost, the retry uses the same name so that the event is not created twice.
     let name = newName();
     let mayBeCreated = false;
     for (let attempt = 1; options.signal?.aborted !== true; attempt++) {
@@ -117,7 +117,7 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
     };
   }
 
-  /** Nanoseconds in hexadecimal, as in upstream's names. The clock has milliseconds, so chance keeps components apart. */
+  /** Nanoseconds in hexadecimal, as in upstream's event names. The clock only has milliseconds, so random digits prevent collisions. */
   function uniqueSuffix(nowMs: number): string {
     const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n + BigInt(Math.floor(options.random.float() * 1e6));
     lastName = nanos > lastName ? nanos : lastName + 1n;

@@ -7,7 +7,7 @@ import { createController, createInformerFactory } from '../index.ts';
 import { FakeKubeClient, startInformers } from '../testing/index.ts';
 import { secondScheduler } from './second-scheduler.ts';
 
-test('the example spreads its own pods over the ready nodes, and leaves those of others alone', async (t) => {
+test("the example spreads its own pods over the ready nodes, and ignores other schedulers' pods", async (t) => {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });
   const deps = { clock, random: seededRandom(1), log: silentLogger };

@@ -26,7 +26,7 @@ function setUp() {
   return { clock, client, informers, maps, told, stop, map, lists };
 }
 
-test('INF-1 INF-2 the first list is told as initial, what follows as it happens', async () => {
+test('INF-1 INF-2 the first list is reported as initial, and later changes as they happen', async () => {
   const { clock, client, informers, maps, told, stop, map } = setUp();
   client.seed(ConfigMap, map('a', '1'));
   informers.start(stop.signal);
@@ -49,7 +49,7 @@ for (const [name, error] of [
   ['ended by the server', undefined],
   ['lost', new TransportError('https://a', 'reset', { maybeSent: true })],
 ] as const) {
-  test(`REFL-1 after a watch was ${name} it goes on without a list and without repeating`, async () => {
+  test(`REFL-1 after a watch was ${name}, it resumes without a list or duplicate events`, async () => {
     const { clock, client, informers, told, stop, map, lists } = setUp();
     client.seed(ConfigMap, map('a', '1'));
     informers.start(stop.signal);
@@ -65,7 +65,7 @@ for (const [name, error] of [
   });
 }
 
-test('REFL-2 when the history is gone it lists anew and tells only the difference', async () => {
+test('REFL-2 after a compaction it relists and reports only the differences', async () => {
   const { clock, client, informers, told, stop, map, lists } = setUp();
   client.seed(ConfigMap, map('same', '1'), map('changed', '1'), map('gone', '1'), map('reborn', '1'));
   informers.start(stop.signal);
@@ -86,7 +86,7 @@ test('REFL-2 when the history is gone it lists anew and tells only the differenc
   stop.abort();
 });
 
-test('INF-1 a duplicate event is told once', async () => {
+test('INF-1 a duplicate event is reported once', async () => {
   const { clock, client, informers, maps, told, stop, map } = setUp();
   client.seed(ConfigMap, map('a', '1'));
   const watch = client.watch.bind(client);
@@ -107,7 +107,7 @@ test('INF-1 a duplicate event is told once', async () => {
   stop.abort();
 });
 
-test('REFL-3 a failing server is asked again with growing pauses, and not asked while nothing is wrong', async () => {
+test('REFL-3 a failing server is retried with backoff, and a healthy one is not polled', async () => {
   const { clock, client, informers, maps, stop } = setUp();
   client.intercept(failing({ verb: 'list' }, errors.serviceUnavailable('starting'), 6));
   informers.start(stop.signal);
@@ -125,7 +125,7 @@ test('REFL-3 a failing server is asked again with growing pauses, and not asked 
   stop.abort();
 });
 
-test('a collection longer than a page is read whole', async () => {
+test('a collection that spans several pages is read completely', async () => {
   const { clock, client, informers, maps, stop, map } = setUp();
   for (let i = 0; i < 1201; i++) client.seed(ConfigMap, map(`m-${i}`));
   informers.start(stop.signal);
@@ -134,7 +134,7 @@ test('a collection longer than a page is read whole', async () => {
   stop.abort();
 });
 
-test('one informer for a resource and scope, indexes answer, a late handler hears all', async () => {
+test('informers are shared per resource and scope, support indexes, and replay objects to late handlers', async () => {
   const { clock, client, informers, maps, stop, map } = setUp();
   assert.equal(informers.of(ConfigMap), maps);
   const scope = { fieldSelector: 'metadata.name=a' };

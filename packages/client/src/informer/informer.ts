@@ -4,7 +4,7 @@
  *   INF-1  a handler gets every object once as added, then its changes in order, then its removal,
  *          however often the
  *          watch breaks; the cache is updated before the handler is called
- *   INF-2  hasSynced is true only when every handler has got the whole first list
+ *   INF-2  hasSynced is true only when every handler has received the whole first list
  */
 import { Indexer, type KubeObject, objectKey, type ResourceType } from '@kubelab/api';
 import { Origin } from '../trace.ts';
@@ -53,7 +53,7 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
   hasSynced(): boolean {
     return this.#isSynced;
   }
-  /** Calls `fn` once the first list is in the cache, or at once if it is already. */
+  /** Calls `fn` once the cache has synced, or immediately if it already has. */
   whenSynced(fn: () => void): void {
     if (this.#isSynced) fn();
     else this.#onSynced.push(fn);

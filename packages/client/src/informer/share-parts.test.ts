@@ -6,7 +6,7 @@ import { shareParts } from './share-parts.ts';
 const KEYS = ['a', 'b', '0', 'length', '__proto__', 'constructor'];
 const LEAVES = ['0', '1', '"1"', '""', 'null', 'true', '[]', '{}'];
 
-/** There are few keys and values, so that parts are often equal, or equal but for their order. */
+/** Few keys and values are used, so that parts are often equal or differ only in order. */
 function randomJson(random: Random, depth: number): string {
   const pick = (from: readonly string[]) => from[random.int(from.length)] ?? '';
   if (depth === 0 || random.int(5) === 0) return pick(LEAVES);
@@ -16,7 +16,7 @@ function randomJson(random: Random, depth: number): string {
     : `{${parts.map((part) => `"${pick(KEYS)}":${part}`).join()}}`;
 }
 
-test('sharing changes the JSON of neither object, and leaves no equal part unshared', () => {
+test('sharing leaves the JSON of both objects unchanged, and shares every equal part', () => {
   const random = seededRandom(1);
   for (let run = 0; run < 20_000; run++) {
     const [object, like] = [0, 1].map(() => JSON.parse(`{"x":${randomJson(random, 3)}}`)) as [
@@ -30,7 +30,7 @@ test('sharing changes the JSON of neither object, and leaves no equal part unsha
   }
 });
 
-test('an object that differs shares its equal parts, however deeply others are nested', () => {
+test('equal parts are shared even if other parts are deeply nested', () => {
   const podNamed = (name: string) =>
     JSON.parse(
       `{"spec":{"name":"${name}","ports":[80],"deep":${'['.repeat(20_000)}${']'.repeat(20_000)}}}`,

@@ -1,6 +1,6 @@
 /**
- * Lets cached objects share the parts in which they are equal. The pods of a Deployment differ in little more than their names, and two
- * versions of one object in even less, so this saves most of a large cache's memory. Cached objects are read-only, so nobody can tell.
+ * Lets cached objects share their identical parts. The pods of a Deployment differ in little more than their names, and two versions of one
+ * object differ even less, so this saves most of a large cache's memory. It is safe because cached objects are read-only.
  */
 
 /** Deeper parts are not compared, because a custom resource may be nested more deeply than the stack allows. */
@@ -8,12 +8,12 @@ const DEPTH_MAX = 16;
 
 type Parts = Record<string | number, unknown>;
 
-/** Replaces each part of `object` by the part of `like` in the same place, if their JSON is the same. `like` is not changed. */
+/** Replaces each part of `object` with the corresponding part of `like` if their JSON is the same. `like` is not changed. */
 export function shareParts(object: object, like: object | undefined): void {
   if (like !== undefined && !Object.isFrozen(object)) shareFields(object as Parts, like as Parts, 0);
 }
 
-/** Like the two below, it returns whether both are equal as a whole. */
+/** Returns whether the two values are completely equal. The next two functions do the same. */
 function share(parts: Parts, like: Parts, key: string | number, depth: number): boolean {
   const own = parts[key];
   const other = like[key];
@@ -22,7 +22,7 @@ function share(parts: Parts, like: Parts, key: string | number, depth: number): 
     if (Array.isArray(own) !== Array.isArray(other)) return false;
     if (!(Array.isArray(own) ? shareItems : shareFields)(own, other, depth + 1)) return false;
   }
-  // Equal texts are two copies in memory too.
+  // Equal strings are also separate copies in memory.
   parts[key] = other;
   return true;
 }

@@ -44,7 +44,7 @@ function setUp() {
   return { clock, server, story, leaders, run, lease };
 }
 
-/** The same API behind a connection that can fail: either requests are not answered, or only their answers are lost. */
+/** Wraps the API in a connection that can drop either requests or only responses. */
 function behindLine(server: FakeKubeClient, clock: FakeClock) {
   const line = { isCut: false, losesAnswers: false };
   const lost = () => new TransportError('x', 'timed out', { maybeSent: true, timedOut: true });
@@ -67,7 +67,7 @@ function behindLine(server: FakeKubeClient, clock: FakeClock) {
   return { line, client };
 }
 
-test('the first takes the lease, the second waits; the record is as upstream writes it', async () => {
+test("the first candidate acquires the lease in upstream's format, and the second waits", async () => {
   const { clock, story, run, lease } = setUp();
   const a = run('a');
   await clock.advance(500);
@@ -83,7 +83,7 @@ test('the first takes the lease, the second waits; the record is as upstream wri
   await Promise.all([a.ended, b.ended]);
 });
 
-test('a leader asked to end gives the lease back; the other leads within a retry period', async () => {
+test('a leader releases the lease on shutdown, and the other candidate takes over within a retry period', async () => {
   const { clock, story, leaders, run, lease } = setUp();
   const a = run('a');
   await clock.advance(500);
@@ -99,7 +99,7 @@ test('a leader asked to end gives the lease back; the other leads within a retry
   await b.ended;
 });
 
-test('LE-3 a leader cut off gives up before the other takes over, and the other takes over within 4 s + one period', async () => {
+test('LE-3 a partitioned leader steps down before the other takes over, which happens within 4 s plus one period', async () => {
   const { clock, server, story, leaders, run } = setUp();
   const { line, client } = behindLine(server, clock);
   const a = run('a', client);
@@ -119,7 +119,7 @@ test('LE-3 a leader cut off gives up before the other takes over, and the other 
   await b.ended;
 });
 
-test('LE-1 a lease is judged by when it was seen to change, whatever the clocks of others say', async () => {
+test('LE-1 lease expiry is measured from the last observed change, regardless of other clocks', async () => {
   const { clock, server, story, run } = setUp();
   const old = rfc3339Micro(0);
   const spec = {
@@ -143,7 +143,7 @@ test('LE-1 a lease is judged by when it was seen to change, whatever the clocks 
   await a.ended;
 });
 
-test('LE-2 of two who take a free lease at the same time one leads', async () => {
+test('LE-2 only one of two candidates wins a race for a free lease', async () => {
   for (let seed = 0; seed < 20; seed++) {
     const { clock, leaders, run, server } = setUp();
     const spec = { holderIdentity: '', leaseDurationSeconds: 1 };
@@ -157,7 +157,7 @@ test('LE-2 of two who take a free lease at the same time one leads', async () =>
   }
 });
 
-test('LE-3 a renewal whose answer is lost is looked up, not taken for a loss', async () => {
+test('LE-3 a lost renewal response makes the leader read the lease again instead of stepping down', async () => {
   const { clock, server, story, run } = setUp();
   const { line, client } = behindLine(server, clock);
   const a = run('a', client);
@@ -171,7 +171,7 @@ test('LE-3 a renewal whose answer is lost is looked up, not taken for a loss', a
   await a.ended;
 });
 
-test('K4 a leader that was stopped past its lease steps down as soon as it wakes', async () => {
+test('a leader that was paused beyond its lease steps down as soon as it resumes', async () => {
   const { clock, server, story, leaders, run } = setUp();
   const { line, client } = behindLine(server, clock);
   const a = run('a', client);
@@ -187,7 +187,7 @@ test('K4 a leader that was stopped past its lease steps down as soon as it wakes
   await a.ended;
 });
 
-test('a leader costs one small call a period', async () => {
+test('a leader makes one small call per period', async () => {
   const { clock, server, run } = setUp();
   const a = run('a');
   await clock.advance(1000);
@@ -199,7 +199,7 @@ test('a leader costs one small call a period', async () => {
   await a.ended;
 });
 
-test('a server that refuses for a while is asked again', async () => {
+test('a server that rejects requests for a while is retried', async () => {
   const { clock, server, story, run } = setUp();
   let isDown = true;
   server.intercept(() => (isDown ? errors.serviceUnavailable('starting') : undefined));
@@ -213,7 +213,7 @@ test('a server that refuses for a while is asked again', async () => {
   await a.ended;
 });
 
-test('a server so slow that reading and writing together exceed the renew deadline does not cost the lease', async () => {
+test('the leader keeps its lease even if a read and a write together exceed the renew deadline', async () => {
   const { clock, server, story, run } = setUp();
   const slow =
     <A extends unknown[], R>(request: (...a: A) => Promise<R>) =>
@@ -234,7 +234,7 @@ test('a server so slow that reading and writing together exceed the renew deadli
   await a.ended;
 });
 
-/** The same API on a machine where each request takes `machine.requestMs`. */
+/** Wraps the API so that each request takes `machine.requestMs`. */
 function onSlowMachine(server: FakeKubeClient, clock: FakeClock, machine: { requestMs: number }): KubeClient {
   const slow = (verb: 'get' | 'create' | 'update') => ({
     value: async (...a: unknown[]) => {
@@ -245,7 +245,7 @@ function onSlowMachine(server: FakeKubeClient, clock: FakeClock, machine: { requ
   return Object.create(server, { get: slow('get'), create: slow('create'), update: slow('update') });
 }
 
-test('LE-4 on a slow machine the lease outlasts a stall of 6 s, and is short again when the machine is quick', async () => {
+test('LE-4 on a slow machine the lease survives a 6 s stall, and shortens again when the machine recovers', async () => {
   const { clock, server, story, run, lease } = setUp();
   const machine = { requestMs: 300 };
   const a = run('a', onSlowMachine(server, clock, machine));
@@ -281,7 +281,7 @@ test('LE-4 one slow round does not make the lease longer', async () => {
   await a.ended;
 });
 
-test('LE-3 LE-4 there are never two leaders while the pace changes and connections fail', async () => {
+test("LE-3 LE-4 there are never two leaders while the machine's speed changes and connections fail", async () => {
   for (let seed = 0; seed < 20; seed++) {
     const { clock, server, leaders, run } = setUp();
     const random = seededRandom(seed);

@@ -21,7 +21,7 @@ const JITTER = 0.2;
 /**
  * Takes part until `signal` is aborted or a held lease is lost. `onStartedLeading` gets a signal that is aborted when the leadership ends;
  * `onStoppedLeading` is only called if it was lost. When the leader is asked to stop, it releases the lease, so that another instance can
- * take it at once.
+ * take it immediately.
  */
 export async function runLeaderElection(options: LeaderElectionOptions, signal: AbortSignal): Promise<void> {
   assert(
@@ -114,7 +114,7 @@ class Elector {
       if (!isTaken) {
         // Others count from when they see the renewal, which is later. Counting from before the write is therefore safe (LE-3).
         const deadlineMs = clock.monotonic() + this.#stretch * renewDeadlineMs;
-        // A write whose answer is lost may have made the lease shorter.
+        // A write whose response was lost may have shortened the lease.
         if (this.holder === identity) this.#deadlineMs = Math.min(this.#deadlineMs, deadlineMs);
         await this.#write(seen, this.#stretch * leaseDurationMs);
         this.#deadlineMs = deadlineMs;
@@ -130,7 +130,7 @@ class Elector {
     }
   }
 
-  /** Lets another instance take over at once. */
+  /** Lets another instance take over immediately. */
   async release(): Promise<void> {
     const { client, identity, clock, log } = this.#options;
     if (this.#seen === undefined || this.holder !== identity) return;

@@ -7,7 +7,7 @@ export interface Observation {
   readonly atMs: number;
 }
 
-/** Only makes a new observation if the holder's record has changed, because reading a lease again does not renew it. */
+/** Only updates the observation if the holder's record has changed, because reading a lease again does not renew it. */
 export function observe(
   last: Observation | undefined,
   lease: DeepReadonly<Lease>,
@@ -25,7 +25,7 @@ export function holderOf(seen: Observation): string {
   return seen.lease.spec.holderIdentity ?? '';
 }
 
-/** Whether the lease has a holder, and its duration since the last observed change is not over. */
+/** Whether the lease has a holder and has not expired, measured from its last observed change. */
 export function isHeld(seen: Observation, nowMs: number): boolean {
   const durationMs = (seen.lease.spec.leaseDurationSeconds ?? 0) * 1000;
   return holderOf(seen) !== '' && nowMs < seen.atMs + durationMs;

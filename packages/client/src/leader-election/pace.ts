@@ -1,24 +1,24 @@
 /**
- * How much slower than usual the machine is, judged by the last rounds of an election. A lab's lease lasts only a few seconds. On a starved
- * machine a new leader needs longer than that to fill its caches, so one after the other would lose the lease before it did any work.
+ * Estimates how overloaded the machine is from recent election rounds. A lab's lease lasts only a few seconds. On an overloaded machine a
+ * new leader needs longer than that to fill its caches, so each leader would lose the lease before doing any work.
  */
 
-/** The median of this many rounds counts, so that the one slow round at a server's death changes nothing. */
+/** The median of this many rounds is used, so that a single slow round during a server failure has no effect. */
 const ROUNDS = 5;
 /** A lease lasts at least as long as this many rounds. */
 const ROUNDS_PER_LEASE = 100;
-/** No lease is made longer than that of Kubernetes' own components. */
+/** A lease is never extended beyond the duration that Kubernetes' own components use. */
 const LEASE_MS_MAX = 15_000;
 
 export class Pace {
   #roundsMs: readonly number[] = [];
 
-  /** To be called with the time from when a round was due until its answer was there. */
+  /** Records the time from a round's scheduled start until its response. */
   record(roundMs: number): void {
     this.#roundsMs = [...this.#roundsMs, roundMs].slice(-ROUNDS);
   }
 
-  /** The factor, at least 1, by which a lease of this duration and its deadlines are stretched. */
+  /** The factor, at least 1, by which to multiply this lease duration and its deadlines. */
   stretch(leaseMs: number): number {
     const sorted = this.#roundsMs.toSorted((a, b) => a - b);
     const usualMs = sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;

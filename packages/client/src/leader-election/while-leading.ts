@@ -36,7 +36,7 @@ export const leaderElectionFlags = {
   },
 } as const satisfies FlagSpecs;
 
-/** Starts `work` when the member gets the lease, or at once without `--leader-elect`. The signal of `work` ends with the leadership. */
+/** Starts `work` when the lease is acquired, or immediately without `--leader-elect`. Its signal is aborted when leadership ends. */
 export function whileLeading(
   { flags, clock, random, log, signal, onStop, fatal }: ComponentContext<typeof leaderElectionFlags>,
   lease: Pick<LeaderElectionOptions, 'client' | 'name' | 'events' | 'onStoppedLeading'>,

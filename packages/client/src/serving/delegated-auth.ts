@@ -13,7 +13,7 @@ export type AccessAttributes =
   | { readonly resourceAttributes: Readonly<Record<string, string>> }
   | { readonly nonResourceAttributes: { readonly path: string; readonly verb: string } };
 
-/** Clients for the two kinds of review, where they are not the component's own. */
+/** Separate clients for token and access reviews. The default is the component's own client. */
 export interface ReviewClients {
   readonly tokenClient?: KubeClient | undefined;
   readonly accessClient?: KubeClient | undefined;

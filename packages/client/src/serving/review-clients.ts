@@ -4,7 +4,7 @@ import { loadKubeconfig } from '../kubeconfig.ts';
 import type { RuntimeDeps } from '../types.ts';
 import type { ReviewClients } from './delegated-auth.ts';
 
-/** The flags by which kubeadm tells the scheduler and the controller manager how to check requests to their own ports. */
+/** The flags with which kubeadm configures delegated authentication and authorization for the scheduler and the controller manager. */
 export const delegationFlags = {
   'authentication-kubeconfig': {
     type: 'string',

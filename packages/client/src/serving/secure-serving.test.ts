@@ -35,7 +35,7 @@ function get(
   });
 }
 
-test('health is for everybody, metrics for whom the API server lets', async (t) => {
+test('health checks are public, and metrics require authorization by the API server', async (t) => {
   const client = new FakeKubeClient();
   client.raw = async <R>(_verb: string, path: string, body?: unknown) => {
     const { spec } = body as {
@@ -82,7 +82,7 @@ test('health is for everybody, metrics for whom the API server lets', async (t) 
   assert.match(slis.text, /^kubernetes_healthcheck\{name="ping",type="healthz"\} 1$/m);
 });
 
-test('tokens and access are reviewed by the clients that are given for each', async (t) => {
+test('token and access reviews use their own configured clients', async (t) => {
   const answering = (status: object) =>
     Object.assign(new FakeKubeClient(), { raw: <R>() => Promise.resolve({ status } as R) });
   const port = await freePort();

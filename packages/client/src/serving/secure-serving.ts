@@ -108,7 +108,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   };
 }
 
-/** Resolves with a function that returns the server, after it has been given the current client CA. */
+/** Resolves with a function that updates the server's client CA and returns the server. */
 async function httpsServer(
   { name, flags, clock, log, client, tokenClient = client, looksUpClientCa }: ServingOptions,
   serve: (request: IncomingMessage, response: ServerResponse) => void,

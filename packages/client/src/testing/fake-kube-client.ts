@@ -68,7 +68,7 @@ export class FakeKubeClient implements KubeClient {
     this.#writer = new FakeWriter(this.#store, { clock, gracefulPods });
   }
 
-  // For tests: state without requests.
+  // Test helpers, which access the state without recording a request.
 
   /** Adds objects as they are, including their status, and fills in the fields that a server would. */
   seed<T extends KubeObject>(type: ResourceType<T>, ...objects: (NewObject<T> | T)[]): T[] {
@@ -98,11 +98,11 @@ export class FakeKubeClient implements KubeClient {
   clearActions(): void {
     this.actions = [];
   }
-  /** `decide` is called for every request before it is processed. If it returns an error, that is the answer. */
+  /** `decide` is called before each request is processed. If it returns an error, the request fails with it. */
   intercept(decide: Interceptor): void {
     this.#interceptors.unshift(decide);
   }
-  /** Ends all watches, regularly as a server that shuts down, or with an error as one that crashes. */
+  /** Ends all watches, either cleanly as in a shutdown or with an error as in a crash. */
   dropWatches(error?: Error): void {
     for (const watch of this.#watches) watch.end(error);
     this.#watches.clear();

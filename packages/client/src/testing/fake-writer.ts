@@ -1,4 +1,4 @@
-/** The server's part in a write: fields that it fills in, fields that each endpoint may change, and deletions that have to wait. */
+/** Simulates the server's handling of writes: generated fields, the fields that each endpoint may change, and deferred deletions. */
 import {
   canonicalJson,
   errors,
@@ -48,7 +48,7 @@ export class FakeWriter {
     if (isReport) next = { ...structuredClone(before), status: asked['status'] };
     else next = { ...asked, ...('status' in before ? { status: structuredClone(before['status']) } : {}) };
     const object = next as unknown as T;
-    // Controllers write annotations together with a status, which does not count as a generation.
+    // Controllers write annotations together with a status, which does not increment the generation.
     if (isReport && wanted.metadata.annotations !== undefined)
       object.metadata.annotations = wanted.metadata.annotations;
     if (!isReport && !('status' in before)) delete next['status'];

@@ -7,8 +7,8 @@ import type { TestContext } from 'node:test';
 import { http } from '@kubelab/component-base/http';
 
 /**
- * For the time of a test, serves lists of objects that never change, by the plurals of their kinds. Writes succeed and are forgotten.
- * Returns the path of a kubeconfig, in a folder where the test may keep more files.
+ * Serves fixed lists of objects, keyed by resource name, until the test ends. Writes succeed but are discarded. Returns the path of a
+ * kubeconfig in a temporary folder, which the test may use for other files.
  */
 export async function serveObjects(
   t: TestContext,
@@ -24,7 +24,7 @@ export async function serveObjects(
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-api-'));
-  // Connections are not cut, so a client that is left open keeps the test from ending.
+  // Connections are not closed forcibly, so a leaked client makes the test hang.
   t.after(() => Promise.all([once(server.close(), 'close'), rm(folder, { recursive: true })]));
   const cluster = { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
   const kubeconfig = {

@@ -1,6 +1,6 @@
 import type { InformerFactory } from '../types.ts';
 
-/** Starts all requested informers and waits for their first lists. The test stops them by the returned controller. */
+/** Starts all requested informers and waits for them to sync. Abort the returned controller to stop them. */
 export async function startInformers(
   informers: InformerFactory,
   stop = new AbortController(),

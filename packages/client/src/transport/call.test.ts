@@ -120,7 +120,7 @@ for (const [name, verb, scripts, asked, outcome] of cases) {
   });
 }
 
-test('is sticky: a server left behind is not asked again while the other works', async () => {
+test('does not return to a failed server while the current one works', async () => {
   const { clock, call, asked } = setUp({ a: [refused, ok], b: [ok] });
   for (let i = 0; i < 3; i++) {
     assert.equal(await call('get'), 200);
@@ -129,7 +129,7 @@ test('is sticky: a server left behind is not asked again while the other works',
   assert.deepEqual(asked, ['a', 'b', 'b', 'b']);
 });
 
-test('gives up at its deadline, having asked ever more rarely', async () => {
+test('retries with backoff and gives up at its deadline', async () => {
   const { clock, call, asked } = setUp({ a: [refused], b: [refused] });
   const result = call('get');
   await clock.advance(10_000);

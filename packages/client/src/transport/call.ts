@@ -61,7 +61,7 @@ export async function callServers(
   }
 }
 
-/** Converts an error response to an `ApiError`. If the body is not a Status (a proxy's error page), one is made up. */
+/** Converts an error response to an `ApiError`. If the body is not a Status, such as a proxy's error page, a Status is synthesized. */
 export function refusalOf(code: number, body: Uint8Array): ApiError {
   const text = textOf(body);
   try {

@@ -1,4 +1,4 @@
-/** The iteration fails if more items than this wait for a slow reader. */
+/** The iteration fails if a slow reader lets more than this many items accumulate. */
 const ITEMS_MAX = 100_000;
 
 /** Converts callbacks to an async iterable with one reader. `push` never waits, and order is kept. */
@@ -14,7 +14,7 @@ export class Channel<T> implements AsyncIterable<T> {
     this.#items.push(item);
     this.#wake?.();
   }
-  /** The iteration ends after all items that were pushed before, or then throws `error`. */
+  /** The iteration ends, or throws `error`, after the items that have already been pushed. */
   end(error?: Error): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

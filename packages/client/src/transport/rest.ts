@@ -122,7 +122,7 @@ export function restTransport(server: string, config: ClientConfig): Transport {
       request.on('response', resolve);
       request.on('error', (error) => reject(lossOf(error)));
     });
-    // The response may fail when no caller awaits it any more.
+    // The response may fail after the caller has stopped waiting for it.
     response.catch(() => undefined);
     request.end(body.length === 0 ? undefined : body);
     return {

@@ -6,7 +6,7 @@ import { Servers } from './servers.ts';
 
 const why = new Error('reset');
 
-test('many watches that break with one server are one failure, and end together', async () => {
+test('watches that break with the same server count as one failure, and end together', async () => {
   const clock = new FakeClock();
   const servers = new Servers(['a'], clock, seededRandom(1));
   const { server } = servers.pick();
@@ -19,7 +19,7 @@ test('many watches that break with one server are one failure, and end together'
   assert.equal(servers.pick().waitMs, 0);
 });
 
-test('of several in back-off the one that is due first is next', () => {
+test('if all servers are in backoff, the one that is due first is chosen', () => {
   const servers = new Servers(['a', 'b'], new FakeClock(), seededRandom(1));
   for (let i = 0; i < 3; i++) {
     const { server } = servers.pick();

@@ -3,7 +3,7 @@ import { type Clock, must, type Random } from '@kubelab/component-base';
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 
-/** The reason with which watches end if their server has not failed. */
+/** The abort reason for watches when the client moves away from a healthy server. */
 export const MOVED = new Error('the client has moved to another server');
 
 /** A server of the list, with its state. */
@@ -70,7 +70,7 @@ export class Servers {
     return this.#all[this.#currentIndex] === server;
   }
 
-  /** Changes to a server that has just answered. Watches follow, because only calls would find out that their server hangs. */
+  /** Switches to a server that has just responded. Watches move too, because only calls can detect that a server is hanging. */
   moveTo(server: Server): void {
     this.heard(server);
     this.#currentIndex = this.#all.indexOf(server);
@@ -84,8 +84,8 @@ export class Servers {
   }
 
   /**
-   * Puts the server into back-off and ends its watches. `since` is its `lost` signal from the beginning of the work, so that requests that
-   * break together count as one failure.
+   * Puts the server into backoff and ends its watches. `since` is the server's `lost` signal from when the request started, so that
+   * requests that fail together count as one failure.
    */
   failed(server: Server, why: Error, since: AbortSignal): void {
     if (since.aborted) return;

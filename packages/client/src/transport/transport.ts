@@ -9,8 +9,8 @@ export interface Transport {
   /** Resolves with the server's response, including errors. Throws `TransportError` if there was none. */
   call(request: CallRequest, timeoutMs: number): Promise<TransportResponse>;
   /**
-   * The frames of one watch until the server ends it or `signal` is aborted; in both cases the iteration ends without an error. Throws
-   * `ApiError` if the server refuses the watch, and `TransportError` if the connection is lost.
+   * Yields the frames of one watch. The iteration ends normally when the server ends the watch or `signal` is aborted. Throws `ApiError` if
+   * the server rejects the watch, and `TransportError` if the connection is lost.
    */
   watch(path: string, query: string, signal: AbortSignal): AsyncIterable<WatchFrame>;
   close(): void;

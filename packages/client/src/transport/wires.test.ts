@@ -145,7 +145,7 @@ async function grpcWire(): Promise<Wire> {
   };
 }
 
-/** A connection that can be cut, as by a server that crashes, because gRPC servers in the same process only close regularly. */
+/** A connection that can be cut to simulate a crash, because an in-process gRPC server can only shut down cleanly. */
 async function lineTo(port: number) {
   const sockets = new Set<net.Socket>();
   const server = net.createServer((near) => {
@@ -175,7 +175,7 @@ for (const [name, open] of [
     });
     const last = () => wire.seen.at(-1);
 
-    test('a get is answered with the object, a refusal with ApiError', async () => {
+    test('a get returns the object, and a rejection throws ApiError', async () => {
       const map = await client.get(ConfigMap, { name: 'a', namespace: 'ns' });
       assert.equal(map.data?.['x'], 'ß');
       assert.equal(last()?.path, '/api/v1/namespaces/ns/configmaps/a');
@@ -185,7 +185,7 @@ for (const [name, open] of [
       );
     });
 
-    test('a list carries its selectors, its items their kind', async () => {
+    test('a list sends its selectors, and its items have a kind', async () => {
       const list = await client.list(ConfigMap, { labelSelector: 'a in (b,c)', limit: 5 });
       assert.deepEqual(list.items, [{ metadata: { name: 'ä' }, apiVersion: 'v1', kind: 'ConfigMap' }]);
       assert.equal(new URLSearchParams(last()?.query).get('labelSelector'), 'a in (b,c)');
@@ -215,7 +215,7 @@ for (const [name, open] of [
       });
     });
 
-    test('a watch gives events in order, ends with the server, and leaves nothing when it is left', async () => {
+    test('a watch delivers events in order, ends when the server ends it, and cleans up when abandoned', async () => {
       const events: WatchEvent<ConfigMap>[] = [];
       const stop = new AbortController();
       const watching = (async () => {
@@ -254,7 +254,7 @@ for (const [name, open] of [
       await ended;
     });
 
-    test('a server that dies ends watches and calls with TransportError; another takes over', async () => {
+    test('a server crash fails watches and calls with TransportError, and another server takes over', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
       const watching = (async () => {
@@ -289,7 +289,7 @@ for (const [name, open] of [
       await Promise.all([first.stop(), second.stop()]);
     });
 
-    test('a closed client connects again, unless it was closed for the last time', async () => {
+    test('a closed client reconnects, unless the close was final', async () => {
       const server = await open();
       const own = createClient({ servers: [server.url], userAgent: 'tester/1' }, deps);
       own.close();
@@ -300,7 +300,7 @@ for (const [name, open] of [
       await server.stop();
     });
 
-    test('a read that is under way when the client is closed is not tried again', async () => {
+    test('a read that is in progress when the client closes is not retried', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
       first.hang();
@@ -313,7 +313,7 @@ for (const [name, open] of [
       await second.stop();
     });
 
-    test('a server that hangs loses its watches as soon as a call finds out; a read is answered by the other', async () => {
+    test('when a call detects a hanging server, its watches end and the read moves to the other server', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
       const watching = (async () => {

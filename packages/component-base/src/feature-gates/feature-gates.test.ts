@@ -7,7 +7,7 @@ import { startMember } from '../member.ts';
 import { FeatureGates, featureGatesFlag } from './feature-gates.ts';
 import { KNOWN_FEATURES } from './known-features.ts';
 
-test('single gates win over those of a whole stage, and locked ones stay', () => {
+test('individual gates override AllAlpha and AllBeta, and locked gates do not change', () => {
   const gates = new FeatureGates(['AllAlpha=true', 'AllBeta=false', 'WatchList=T', 'HPAScaleToZero=0']);
   equal(gates.enabled('ContainerStopSignals'), true);
   equal(gates.enabled('HPAScaleToZero'), false);
@@ -25,13 +25,13 @@ const refused: readonly (readonly [string, RegExp])[] = [
   ['NodeSwap=false', /cannot set feature gate NodeSwap to false, feature is locked to true$/],
 ];
 for (const [setting, message] of refused) {
-  test(`"${setting}" is refused as it is read`, () => {
+  test(`"${setting}" is rejected during parsing`, () => {
     const read = () => parseFlags(featureGatesFlag, { argv: [`--feature-gates=${setting}`] });
     throws(read, (error) => error instanceof UsageError && message.test(error.message));
   });
 }
 
-test('the gates that change something are told to users', () => {
+test('gates that have an effect are documented', () => {
   const page = readFileSync(new URL('../../../../docs/reference/feature-gates.md', import.meta.url), 'utf8');
   const told = [...page.matchAll(/^\| `(\w+)` \| (on|off) \|/gm)].map(([, name, state]) => [name, state]);
   const switching = Object.entries(KNOWN_FEATURES).filter(([, { switches }]) => switches !== undefined);

@@ -43,7 +43,7 @@ export class FeatureGates {
 }
 
 function readSetting(setting: string): readonly [name: string, isOn: boolean] {
-  // kube-apiserver's own help writes its gates with the prefix of their component.
+  // kube-apiserver's own help prefixes each gate with its component.
   const [name = '', text] = setting
     .replace(/^kube:/, '')
     .split(/=(.*)/s, 2)

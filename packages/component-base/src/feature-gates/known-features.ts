@@ -1,11 +1,11 @@
 import { ACCEPTED_FEATURES } from './accepted-features.ts';
 
-/** Where a feature is on its way into Kubernetes. */
+/** The maturity of a feature in Kubernetes. */
 export type Stage = 'ALPHA' | 'BETA' | '' | 'DEPRECATED';
 
 export interface FeatureSpec {
   readonly isDefault: boolean;
-  /** Empty: here to stay. */
+  /** Empty for a generally available feature. */
   readonly stage: Stage;
   /** The gate cannot be changed any more. */
   readonly isLocked: boolean;
@@ -89,7 +89,7 @@ const withoutEffect = Object.entries(ACCEPTED_FEATURES).flatMap(([state, names])
   names.map((name) => [name, [state as State, undefined]] as const),
 );
 
-/** The feature gates of Kubernetes 1.36 in the order of the alphabet, with their stage, their default and their effect in kubelab. */
+/** The feature gates of Kubernetes 1.36 in alphabetical order, with their stage, their default and their effect in kubelab. */
 export const KNOWN_FEATURES = Object.fromEntries(
   [...Object.entries(EFFECTS), ...withoutEffect]
     .toSorted(([a], [b]) => (a.toLowerCase() < b.toLowerCase() ? -1 : 1))

@@ -9,7 +9,7 @@ function parse(...words: string[]) {
   return { gates: parseFlags(featureGatesFlag, { argv })['feature-gates'], warnings };
 }
 
-test('gates of other releases are dropped with a warning if they ask for what happens anyway', () => {
+test('gates of other releases are dropped with a warning if they match the actual behaviour', () => {
   const mixed = parse(
     '--feature-gates=ValidatingAdmissionPolicy=true,WatchList=false,SecurityContextDeny=false',
   );
@@ -19,7 +19,7 @@ test('gates of other releases are dropped with a warning if they ask for what ha
   assert.deepEqual(parse('--feature-gates=WatchListClient=false').gates, []);
 });
 
-test('a misspelled gate, and a setting that cannot be followed, are still rejected', () => {
+test('misspelled gates and unsupported settings are still rejected', () => {
   for (const setting of [
     'ValidatingAdmisionPolicy=true',
     'ValidatingAdmissionPolicy=false',

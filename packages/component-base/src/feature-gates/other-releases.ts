@@ -62,7 +62,7 @@ function changesNothing(setting: string): boolean {
 }
 
 /**
- * Removes the settings of such gates from a command line if they ask for what happens anyway. Other settings stay, and are rejected later.
+ * Removes settings of these gates from a command line if they match the actual behaviour. Other settings are kept, and are rejected later.
  * Returns undefined if there is nothing to remove.
  */
 export function withoutOtherReleasesGates(given: readonly string[]): Exclude<Arguments, string> | undefined {

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** Polls until `check` returns something truthy, and returns that. Throws at the time-out, with the last error or value in the message. */
+/** Polls until `check` returns a truthy value, and returns it. On a timeout, throws with the last error or value in the message. */
 export async function eventually<T>(
   what: string,
   check: () => Promise<T> | T,

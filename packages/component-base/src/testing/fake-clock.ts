@@ -32,7 +32,7 @@ export class FakeClock implements Clock {
   get pendingTimers(): number {
     return this.#timers.length;
   }
-  /** Moves time on, running what falls due; lets promises settle after each timer. */
+  /** Advances the time and runs the timers that are due, letting promises settle after each one. */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     for (;;) {
@@ -48,7 +48,7 @@ export class FakeClock implements Clock {
   }
 }
 
-/** Lets everything that waits on resolved promises run. */
+/** Runs all pending promise callbacks. */
 export function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { freePort } from './ports.ts';
 
-test('no port is given twice, not to another process either', async () => {
+test('no port is handed out twice, even across processes', async () => {
   const ports: number[] = [];
   for (let i = 0; i < 1000; i++) ports.push(await freePort());
   const program = `import { freePort } from ${JSON.stringify(import.meta.resolve('./ports.ts'))};

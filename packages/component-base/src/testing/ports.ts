@@ -3,8 +3,8 @@ import { createServer, type Server } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
 /**
- * Test processes share a machine by listening on agreed ports of loopback, because the kernel gives a port to one process only and takes
- * it back however that process ends. These ports lie below those of labs (from 20000) and those that the kernel hands out.
+ * Test processes use fixed loopback ports as locks, because the kernel gives a port to only one process and releases it when that process
+ * exits. These ports are below those of labs (from 20000) and below the ephemeral range.
  */
 const TURN_PORTS = { engine: 13_997, 'starved core': 13_998, 'built package': 13_999 };
 const FIRST_BLOCK_PORT = 14_000;
@@ -19,7 +19,7 @@ function tryListen(port: number): Promise<Server | undefined> {
   });
 }
 
-/** A number below 60 that no other test process has until this one ends: for a network or a block of ports. */
+/** Reserves a number below 60 until this process exits. Tests use it to choose a network or a block of ports. */
 export async function ownNumber(): Promise<number> {
   const first = randomInt(BLOCKS);
   for (let step = 0; step < BLOCKS; step++) {
@@ -43,17 +43,14 @@ async function* ownPorts(): AsyncGenerator<number, never> {
 
 const ports = ownPorts();
 
-/** A free port that no test is given again while this process runs, so it is still free when a member starts late or again. */
+/** Reserves a free port until this process exits, so it is still free when a component starts late or restarts. */
 export async function freePort(): Promise<number> {
   return (await ports.next()).value;
 }
 
 const turns = new Set<keyof typeof TURN_PORTS>();
 
-/**
- * Waits until no other test process uses a thing that the machine has only once, and keeps it until this process ends. At the top of a
- * test file the wait counts against no time limit.
- */
+/** Acquires a machine-wide lock and holds it until this process exits. At the top level of a test file, the wait has no timeout. */
 export async function waitForTurn(thing: keyof typeof TURN_PORTS): Promise<void> {
   const port = TURN_PORTS[thing];
   for (let tries = 0; !turns.has(thing); tries++) {

@@ -13,7 +13,7 @@ const database: Story = (run) => run.put('other', 'Database/db');
 const withTls: Story = (run) => database(run).put('operator', 'Secret/db-tls', run.ownedBy('Database/db'));
 const withBoth: Story = (run) => withTls(run).put('operator', 'Secret/db-tls-internal');
 
-test('an object that is missing, left behind or stuck is named', () => {
+test('reports objects that are missing, left behind or stuck', () => {
   const removed: Story = (run) => withTls(run).delete('operator', 'Secret/db-tls');
   const stuck: Story = (run) =>
     withTls(run).put('other', 'Secret/db-tls', { metadata: { deletionTimestamp: 'now' } });
@@ -49,7 +49,7 @@ test('an object that was recreated is reported although the final state is the s
   ]);
 });
 
-test('a child that is recreated for a deleted owner, and collected again, is no symptom', () => {
+test('a child that is recreated for a deleted owner and then garbage collected is not a symptom', () => {
   const deleted: Story = (run) =>
     withTls(run).delete('other', 'Database/db').delete('other', 'Secret/db-tls');
   const late: Story = (run) =>
@@ -59,7 +59,7 @@ test('a child that is recreated for a deleted owner, and collected again, is no 
   assert.deepEqual(messages(deleted, late), []);
 });
 
-test('a field that varies by itself must only be present, and times, reasons and order do not count', () => {
+test('a nondeterministic field only has to be present, and times, reasons and order are ignored', () => {
   const status =
     (more: (seed: string) => object): Story =>
     (run) =>
@@ -92,7 +92,7 @@ test('a field that varies by itself must only be present, and times, reasons and
   );
 });
 
-test('a condition counts by its status, and only a true one has to exist', () => {
+test('conditions are compared by status, and only true ones have to exist', () => {
   const conditions =
     (statuses: Record<string, string>): Story =>
     (run) =>
@@ -160,7 +160,7 @@ test('--ignore masks a kind, a field, or a field of one kind', () => {
   assert.deepEqual(messages(withBoth, database, ['Secret']), []);
 });
 
-test('what built-in controllers derive is not compared', () => {
+test('objects derived by built-in controllers are not compared', () => {
   const derived: Story = (run) => withTls(run).put('other', 'ReplicaSet/old', run.ownedBy('Database/db'));
   assert.deepEqual(messages(derived, withTls), []);
 });

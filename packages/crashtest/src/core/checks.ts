@@ -27,7 +27,7 @@ export interface Baseline {
   readonly outcomes: readonly Outcome[];
   readonly naming: Naming;
   readonly ignores: Ignores;
-  /** Makes ids alike that only differ in the name of one of the workload's objects. */
+  /** Maps ids that differ only in the name of a workload object to the same string. */
   readonly generalize: (id: string) => string;
 }
 
@@ -51,7 +51,7 @@ export function disagreements({ outcomes }: Baseline): string[] {
   });
 }
 
-/** The differences in the final state and in the number of deletions, with the most telling first. */
+/** The differences in the final state and in the number of deletions, with the most significant first. */
 export function compare(baseline: Baseline, run: Run): Symptom[] {
   const { outcomes } = baseline;
   const trial = new Outcome(run, baseline.naming, baseline.ignores);
@@ -65,7 +65,10 @@ export function compare(baseline: Baseline, run: Run): Symptom[] {
   return [...ofObjects, ...rest.flatMap((id) => fieldDifferences(outcomes, trial, id))];
 }
 
-/** For a workload that did not finish, whose final state says little: what went wrong before its first missing step. */
+/**
+ * Compares a run whose workload did not finish. Its final state means little, so this only looks at what happened before the first missing
+ * step.
+ */
 export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
   const { outcomes } = baseline;
   const trial = new Outcome(run, baseline.naming, baseline.ignores);
@@ -101,7 +104,7 @@ function stuck(object: string): Symptom {
   return { type: 'terminating', object, message: `${object} is stuck in Terminating.` };
 }
 
-/** What built-in controllers derive from other objects depends on timing, and is only compared if the operator writes to it. */
+/** Objects that built-in controllers derive from others depend on timing, so they are only compared if the operator writes to them. */
 function comparedIds(outcomes: readonly Outcome[]): string[] {
   const steps = outcomes.flatMap((outcome) => outcome.steps);
   const own = steps.filter(({ write }) => write !== undefined);
@@ -147,7 +150,7 @@ function churn(outcomes: readonly Outcome[], trial: Outcome, object: string): Sy
     created > usual('create') ? (['create', created] as const) : (['delete', deleted] as const);
   const expected = usual(action);
   if (actual <= expected) return undefined;
-  // An object that lives for a moment is missed by undisturbed runs if the workload is faster than the operator.
+  // Undisturbed runs can miss a short-lived object if the workload is faster than the operator.
   if (created === 1 && deleted === 1 && usual('create') === 0 && trial.count(object) === 0) return undefined;
   const message = object.includes('*')
     ? `${object}: ${counted(actual, 'object')} ${actual === 1 ? 'was' : 'were'} ${action}d instead of ${expected}.`
@@ -163,7 +166,7 @@ function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: 
     const values = new Set(usual.map((each) => each.get(field)));
     const value = fields.get(field);
     if (values.has(value) || (values.size > 1 && value !== undefined)) return [];
-    // Many operators only add a condition once it has been true, so its presence tells the history and not the state.
+    // Many operators only add a condition once it has been true, so its presence reflects the history rather than the state.
     if (CONDITION.test(field) && (values.has(undefined) || (value === undefined && !values.has('"True"'))))
       return [];
     const isSecret = object.startsWith('Secret ') && !/^(type|metadata\.(?!annotations))/.test(field);

@@ -98,7 +98,7 @@ export class Outcome {
     ).length;
   }
 
-  /** An operator that does not know yet of a deletion recreates the owner's objects, and they are removed again. */
+  /** An operator that has not yet seen an owner's deletion recreates its dependents, which are then garbage collected. */
   #isUnavoidable({ type, object, atMs }: Change): boolean {
     if (type !== 'ADDED' || !this.#gone.has(object.metadata.uid)) return false;
     const [fromMs, untilMs] = this.run.staleMs ?? [0, 0];

@@ -7,7 +7,7 @@ export interface Pace {
   readonly reactionMs: number;
   /** The longest time without a change while the workload ran. */
   readonly pauseMs: number;
-  /** Whether the operator keeps updating timestamps. Such updates are then no sign that it is still at work. */
+  /** Whether the operator keeps updating timestamps. If so, such updates do not count as activity. */
   readonly hasHeartbeats: boolean;
 }
 

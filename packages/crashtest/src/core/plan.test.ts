@@ -19,7 +19,7 @@ const planOf = (reads: Read[], own = story) => planTrials(baselineOf(own, { read
 const typesOf = (reads: Read[], own = story) =>
   [...new Set(planOf(reads, own).faults.map(({ type }) => type))].sort();
 
-test('each write gets a crash, first between writes that belong together, unless it only renews a timestamp', () => {
+test('each write that changes more than a timestamp gets a crash, starting between related writes', () => {
   const { faults } = planOf([]);
   assert.deepEqual(faults.filter(({ type }) => type === 'crash').map(faultText), [
     'Killed after creating Secret db-tls.',
@@ -30,7 +30,7 @@ test('each write gets a crash, first between writes that belong together, unless
   assert.equal(faults[0]?.type, 'crash');
 });
 
-test('only faults that the operator can meet are planned, and the notes name the others', () => {
+test('only applicable faults are planned, and the notes list the others', () => {
   assert.deepEqual(typesOf(['watch databases', 'cached-list databases']), [...FAULT_TYPES].sort());
   assert.deepEqual(typesOf(['list databases']), ['conflict', 'crash', 'downtime', 'lost-response']);
   assert.deepEqual(
@@ -53,7 +53,7 @@ test('a missed change lasts until the change that overwrites it', () => {
   assert.ok(texts.includes('Was down during the creation of Database db and the deletion of Database db.'));
 });
 
-test('the same write to many objects does not push other trials back', () => {
+test('the same write to many objects does not delay other trials', () => {
   const many: Story = (run) => {
     for (let index = 0; index < 20; index++) run.put('operator', `Secret/s-${index}`);
     return run.put('operator', 'Service/web').put('operator', 'Pod/web');

@@ -16,7 +16,7 @@ export interface Subject {
 
 export interface Replay extends Subject {
   readonly fault: Fault;
-  /** The options that shape the lab and the waiting, by the names of their flags. */
+  /** The options for the lab and for timeouts, by flag name. */
   readonly options: {
     readonly config?: string | undefined;
     readonly driver?: string | undefined;

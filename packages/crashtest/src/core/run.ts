@@ -47,7 +47,7 @@ export interface Moment {
   readonly object: string;
   /** For an update, the changed fields. */
   readonly fields: string;
-  /** 1 for the first change that has the same other properties. */
+  /** Counts the changes whose other properties are equal, starting at 1. */
   readonly nth: number;
 }
 

@@ -7,7 +7,7 @@ export interface Member {
   readonly store?: StoreStatus;
   /** The path of upstream's program, if the member is not kubelab's own. */
   readonly program?: string;
-  /** Only said of leaders that no Lease names. */
+  /** Only set for leaders that are not recorded in a Lease. */
   readonly isLeader?: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The fields of Kubernetes objects that the page uses. The types are structural, so that both the page's parsed JSON and the client
- * library's objects fit, and small, so that no schema tables reach the browser.
+ * The fields of Kubernetes objects that the dashboard uses. The types are structural, so they fit both parsed JSON and the client library's
+ * objects, and they keep the schema tables out of the browser bundle.
  */
 export interface Meta {
   readonly name: string;

@@ -10,8 +10,8 @@ const member = (name: string, state = 'running', isCut = false): LabMember => ({
 });
 const others = ['apiserver-1', 'controller-manager-1', 'scheduler-1', 'node-1'].map((name) => member(name));
 
-suite('what stands in the way of healing', () => {
-  test('a store without a majority is told, whoever is missing and why', () => {
+suite('obstacles to recovery', () => {
+  test('reports that etcd has lost its quorum, whichever members are missing and why', () => {
     const stores = (...states: string[]) => states.map((state, i) => member(`etcd-${i + 1}`, state));
     assert.equal(obstacle([...stores('down', 'running', 'running'), ...others], 'etcd-1'), undefined);
     assert.match(
@@ -21,7 +21,7 @@ suite('what stands in the way of healing', () => {
     assert.match(obstacle([member('etcd-1', 'running', true), ...others], 'etcd-1') ?? '', /0 of 1/);
   });
 
-  test('nobody takes over from the only scheduler, and a dead node needs both who judge and who place', () => {
+  test('a single scheduler has no standby, and recovering from a dead node needs both a controller manager and a scheduler', () => {
     const lab = (dead: string) =>
       [member('etcd-1'), ...others].map((each) => (each.name === dead ? { ...each, state: 'down' } : each));
     assert.match(obstacle(lab('scheduler-1'), 'scheduler-1') ?? '', /no other scheduler/);

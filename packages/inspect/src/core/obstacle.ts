@@ -10,10 +10,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'controller-manager': 'controller manager',
 };
 
-/**
- * The reason why the cluster cannot recover from a fault while its members stay as they are, in a sentence that also says what to do.
- * Undefined if nothing prevents the recovery. Pure.
- */
+/** Explains why the cluster cannot recover from a fault on its own, and what to do about it. Returns undefined if it can recover. */
 export function obstacle(members: readonly LabMember[], harmed: string): string | undefined {
   const able = (kind: string) =>
     members.filter((member) => member.kind === kind && member.state === 'running' && member.isCut !== true)

@@ -1,12 +1,12 @@
 /**
  * Asks the scheduler why a pod is on its node. The request is an entry in a ConfigMap that the scheduler watches. The scheduler answers
- * with another entry, which the client removes. This is the client's side, for the page and for `kubelab why`.
+ * with another entry, which the client removes. This is the client side, used by the dashboard and `kubelab why`.
  */
 export interface PlacementTable {
   readonly pod: string;
   readonly time: string;
   readonly node?: string | undefined;
-  /** True for a pod that the scheduler holds back without an attempt. */
+  /** True if the scheduler has not tried to schedule the pod. */
   readonly isUntried?: boolean;
   readonly nodes: readonly PlacementRow[];
   readonly advice: readonly string[];

@@ -1,7 +1,4 @@
-/**
- * Makes users' text safe to show: control characters become visible symbols, and very long text is cut, so that no name, log or event
- * breaks the page. Pure.
- */
+/** Makes user-supplied text safe to display: control characters become visible symbols, and very long text is truncated. */
 export const LINE_CHARACTERS_MAX = 4000;
 
 /** Unicode has a symbol for each control character from U+2400 on, and one for DEL after them. */

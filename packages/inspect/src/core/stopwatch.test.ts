@@ -56,7 +56,7 @@ function reached({ stages }: Stopwatch): string[] {
   return stages.filter(({ tookMs }) => tookMs !== undefined).map(({ id, tookMs }) => `${id} ${tookMs}`);
 }
 
-suite('the stopwatch of a fault', () => {
+suite('the fault stopwatch', () => {
   test('WATCH-1 a dead node goes through every stage, each with its own time', () => {
     let watch = startStopwatch(fault, before, 1000);
     const see = (ms: number, state: Partial<ClusterState>) => {
@@ -84,7 +84,7 @@ suite('the stopwatch of a fault', () => {
     assert.equal(reached(watch).length, 8);
   });
 
-  test('a heartbeat that goes on is no silence, and nothing new gives the same object', () => {
+  test('a continuing heartbeat does not advance the stopwatch, and an unchanged state returns the same object', () => {
     const watch = startStopwatch(fault, before, 0);
     const later = advance(watch, { ...before, heartbeat: { renewTime: 't1', leaseSeconds: 4 } }, 1900);
     assert.deepEqual(
@@ -95,7 +95,7 @@ suite('the stopwatch of a fault', () => {
     assert.equal(advance(seen, before, 200), seen);
   });
 
-  test('a node without pods that come back has nothing to move', () => {
+  test('a node without pods that would be replaced has no rescheduling stages', () => {
     const state = { ...before, pods: [daemon, pod('db-0', 'node-2', 'Running', 'StatefulSet')], slices: [] };
     const watch = advance(
       startStopwatch(fault, state, 0),
@@ -109,7 +109,7 @@ suite('the stopwatch of a fault', () => {
     assert.equal(watch.isOver, true);
   });
 
-  test('a leader that dies is followed by another; a follower by nobody', () => {
+  test('the death of a leader leads to an election, and that of a follower does not', () => {
     const member = { member: 'etcd-1', what: 'killed', isNode: false };
     const led = startStopwatch(member, { ...before, leader: 'etcd-1' }, 0);
     assert.equal(advance(led, { ...before, leader: undefined }, 5).isOver, false);
@@ -118,12 +118,12 @@ suite('the stopwatch of a fault', () => {
     assert.equal(advance(startStopwatch(member, { ...before, leader: 'etcd-2' }, 0), before, 5).isOver, true);
   });
 
-  test('times are short to read', () => {
+  test('times are formatted concisely', () => {
     assert.deepEqual([480.4, 3440, 61_000].map(formatTook), ['480 ms', '3.4 s', '61.0 s']);
   });
 });
 
-test('a fault that a command has just caused counts from that moment, and an older one does not', () => {
+test('a fault that a command has just injected is timed from that moment, and an older one is not', () => {
   const noted = { member: 'node-2', atMs: 10_000 };
   assert.equal(faultAgeMs('node-2', noted, 10_600), 600);
   assert.deepEqual([faultAgeMs('node-1', noted, 10_600), faultAgeMs('node-2', noted, 70_000)], [0, 0]);

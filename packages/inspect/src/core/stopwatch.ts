@@ -46,7 +46,7 @@ interface Memory {
   readonly victims: ReadonlyMap<string, string>;
   /** All pods that existed before the fault; any other pod is a replacement. */
   readonly earlier: ReadonlySet<string>;
-  /** EndpointSlices that contained a victim, with the number of ready endpoints that each had. */
+  /** The EndpointSlices that contained an affected pod, with the number of ready endpoints that each had. */
   readonly slices: ReadonlyMap<string, number>;
   /** The previous leader, if the member is of a kind that elects one. */
   readonly leader?: string | undefined;
@@ -59,7 +59,7 @@ export interface ClusterState {
   readonly slices: readonly EndpointSliceLike[];
   /** The node's Lease. */
   readonly heartbeat?: { readonly renewTime: string; readonly leaseSeconds: number } | undefined;
-  /** The present leader among members of this kind, if they elect one. */
+  /** The current leader among members of this kind, if they elect one. */
   readonly leader?: string | undefined;
 }
 
@@ -80,10 +80,10 @@ const NODE_STAGES: readonly (readonly [StageId, string])[] = [
   ['services', 'Services updated'],
 ];
 
-/** An older note is of an earlier fault, or of a machine whose clock differs. */
+/** An older record belongs to an earlier fault, or comes from a machine with a different clock. */
 const NOTICED_WITHIN_MS = 3000;
 
-/** How long ago a command caused the fault that has just been noticed, so that the page and the command count from the same moment. */
+/** How long ago a command injected the fault that was just noticed, so that the dashboard and the command count from the same moment. */
 export function faultAgeMs(
   member: string,
   noted: { readonly member: string; readonly atMs: number } | undefined,
@@ -120,8 +120,8 @@ export function startStopwatch(fault: Fault, state: ClusterState, nowMs: number)
 }
 
 /**
- * The pods that a controller will replace on another node. Pods of a DaemonSet are not, as they belong to their node. A StatefulSet waits
- * until the end of its pod is confirmed, which a silent node never does.
+ * The pods that a controller will replace on another node. This excludes DaemonSet pods, which belong to their node, and StatefulSet pods,
+ * which are only replaced after the node confirms their termination.
  */
 function victimsOn(node: string, pods: readonly PodLike[]): Map<string, string> {
   return new Map(
@@ -223,7 +223,7 @@ function counted(have: number, want: number): Verdict {
   return { isDone: have >= want, detail: `${Math.min(have, want)} of ${want}` };
 }
 
-/** Counts the new pods of the victims' controllers for which `reached` is true, but no more for each controller than it has lost. */
+/** Counts the replacement pods for which `reached` is true, up to the number that each controller has lost. */
 function replacements(
   { memory, member }: Stopwatch,
   { pods }: ClusterState,
@@ -244,7 +244,7 @@ function replacements(
   return count;
 }
 
-/** Slices that no longer contain a victim, and have as many ready endpoints as before. */
+/** The slices that no longer contain an affected pod, and have as many ready endpoints as before. */
 function updatedSlices(memory: Memory, { slices }: ClusterState): number {
   const byUid = new Map(slices.map((slice) => [slice.metadata.uid ?? slice.metadata.name, slice]));
   return [...memory.slices].filter(([uid, before]) => {

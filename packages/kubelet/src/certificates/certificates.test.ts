@@ -14,7 +14,7 @@ import { type CertificateFile, readCertificateFile } from './certificate-file.ts
 import { requestCertificate } from './request-certificate.ts';
 import { rotate } from './rotation.ts';
 
-suite('certificates of a kubelet', async () => {
+suite('kubelet certificates', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelet-certificates-'));
   const stopper = new AbortController();
   after(async () => {
@@ -22,12 +22,12 @@ suite('certificates of a kubelet', async () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('they are renewed between 70 and 90 percent of their life', () => {
+  test('are renewed between 70 and 90 percent of their lifetime', () => {
     assert.equal(renewalMs(0, 1000, 0), 700);
     assert.equal(renewalMs(1000, 2000, 1), 1900);
   });
 
-  test('one is asked for, kept with its key, and asked for again before it ends', async () => {
+  test('are requested, stored with their key, and renewed before they expire', async () => {
     const client = new FakeKubeClient({ clock: realClock });
     const authority = await createAuthority('ca', Date.now());
     const path = join(folder, 'client.pem');
@@ -36,7 +36,7 @@ suite('certificates of a kubelet', async () => {
     const request = () => requestCertificate(client, wanted, { clock: realClock, signal: stopper.signal });
     const options = { what: 'client', clock: realClock, log: silentLogger, random: seededRandom(1), request };
     void rotate({ ...options, onRenewed: (one) => issued.push(one) }, undefined, stopper.signal);
-    // The signer issues certificates that have nearly expired, so that the next one is needed at once.
+    // The signer issues certificates that have nearly expired, so that the next one is needed immediately.
     await eventually('two certificates', async () => {
       for (const one of (await client.list(CertificateSigningRequest)).items) {
         if (one.status?.certificate !== undefined) continue;

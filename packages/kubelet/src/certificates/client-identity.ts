@@ -22,7 +22,7 @@ interface Identity {
   readonly certificate: CertificateFile | undefined;
 }
 
-/** A client with the node's credentials. It goes on with each new certificate that the cluster issues. */
+/** A client with the node's credentials, which switches to each renewed certificate. */
 export async function connectAsNode(context: Context, { certDir, nodeName }: NodeFacts): Promise<KubeClient> {
   const { flags, clock, log, random, signal } = context;
   const path = join(certDir, 'kubelet-client-current.pem');
@@ -39,8 +39,8 @@ export async function connectAsNode(context: Context, { certDir, nodeName }: Nod
 }
 
 /**
- * Determines the credentials of this kubelet. A node that joins only has a token, with which it requests its first certificate (TLS
- * bootstrap). A certificate that was renewed since is preferred to the one in the kubeconfig.
+ * Determines this kubelet's credentials. A joining node only has a token, which it uses to request its first certificate (TLS bootstrap). A
+ * renewed certificate takes precedence over the one in the kubeconfig.
  */
 async function clientIdentity(context: Context, wanted: WantedCertificate): Promise<Identity> {
   const { kubeconfig, 'bootstrap-kubeconfig': bootstrapKubeconfig, master: servers } = context.flags;

@@ -16,7 +16,7 @@ const SLEEP_MS_MAX = 2 ** 31 - 1;
 const RETRY_MS_MIN = 2000;
 const RETRY_MS_MAX = 10 * 60_000;
 
-/** Renews a certificate each time before it expires. If there is none yet, requests it at once. */
+/** Renews the certificate before each expiry. If there is none yet, requests one immediately. */
 export async function rotate(
   options: RotationOptions,
   first: CertificateFile | undefined,

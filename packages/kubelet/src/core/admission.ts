@@ -1,4 +1,4 @@
-/** The node's own check of a pod that was scheduled to it: upstream's kubelet admission. Pure. */
+/** The node's own check of a pod that was scheduled to it: upstream's kubelet admission. */
 import { hostPortsClash, hostPortsOf, nodeAffinityMatches, podRequests, resourceAmounts } from '@kubelab/api';
 import { extendedResources } from './node-status.ts';
 import type { NodeObject, PodObject } from './types.ts';
@@ -9,7 +9,7 @@ export interface Refusal {
 }
 
 /**
- * `others` are the pods that were already admitted here and have not ended. Devices of plugins are not counted here, because they are
+ * `others` are the pods that were already admitted here and have not terminated. Devices of plugins are not counted here, because they are
  * assigned individually.
  */
 export function admit(
@@ -52,7 +52,7 @@ function predicateRefusal(reason: string, why: string): Refusal {
   return { reason, message: `Predicate ${reason} failed: ${why}` };
 }
 
-/** Pods for another operating system, which somebody has bound to this node. */
+/** Rejects pods that require another operating system. */
 function osRefusal({ spec }: PodObject): Refusal | undefined {
   const label = spec.nodeSelector?.['kubernetes.io/os'];
   if (label !== undefined && label !== 'linux')
@@ -67,7 +67,7 @@ function osRefusal({ spec }: PodObject): Refusal | undefined {
   };
 }
 
-/** The engines add the groups that the image gives a user, so containers would have more than the pod allows. */
+/** The runtimes add the user's groups from the image, so containers would have more groups than the pod allows. */
 export function groupsPolicyRefusal({ spec }: PodObject): Refusal | undefined {
   return spec.securityContext?.supplementalGroupsPolicy === 'Strict'
     ? {

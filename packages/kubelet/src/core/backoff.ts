@@ -20,7 +20,7 @@ export class Backoff {
     return Math.max(0, eventMs + entry.delayMs - nowMs);
   }
 
-  /** The present delay, for messages. */
+  /** The current delay, for messages. */
   delayMs(key: string): number {
     return this.#entries.get(key)?.delayMs ?? 0;
   }

@@ -28,11 +28,11 @@ export interface ContainerStatusInput {
   readonly probes: ProbeResults;
   readonly waiting: WaitingReason | undefined;
   readonly previous: DeepReadonly<ContainerStatus> | undefined;
-  /** Text that a run left at its terminationMessagePath, by container id. */
+  /** The contents of each run's terminationMessagePath, by container id. */
   readonly terminationMessages: ReadonlyMap<string, string>;
-  /** A regular container has another waiting reason until all init containers have completed. */
+  /** Regular containers have a different waiting reason until all init containers have completed. */
   readonly isInitialized: boolean;
-  /** True if the pod has ended. Containers that no longer exist then keep their last status. */
+  /** True if the pod has terminated. Containers that no longer exist then keep their last status. */
   readonly isFinished: boolean;
   /** True while the containers' runs are being removed for a `RestartAllContainers` rule. */
   readonly restartsAll?: boolean;
@@ -88,7 +88,7 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
   };
 }
 
-/** The resources that the container has; `kubectl get -o yaml` shows them beside the requested ones. */
+/** The container's actual resources, which the status shows alongside the requested ones. */
 function resourcesOf({ container: { spec }, applied }: ContainerStatusInput): Partial<ContainerStatus> {
   const allocated = spec.resources?.requests;
   const { limits, requests } = (applied === undefined ? spec.resources : applied.get(spec.name)) ?? {};
@@ -132,7 +132,7 @@ function statusWithoutRun(input: ContainerStatusInput): ContainerStatus {
   };
 }
 
-/** The status says of each read-only mount whether the mounts below it are read-only too. */
+/** For each read-only mount, the status reports whether it is recursively read-only. */
 function volumeMountsOf({
   spec: { volumeMounts = [] },
 }: PodContainer): Pick<ContainerStatus, 'volumeMounts'> {
@@ -148,7 +148,7 @@ function volumeMountsOf({
   };
 }
 
-/** The state of a container whose pod has ended and whose end was not observed, with upstream's text and exit code. */
+/** The state of a container whose pod has terminated and whose exit was not observed, with upstream's message and exit code. */
 function endedState(previous: DeepReadonly<ContainerStatus>): ContainerState {
   if (previous.state?.running === undefined) return { ...previous.state };
   return {
@@ -177,7 +177,7 @@ function waitingState({
 }
 
 function terminatedState(input: ContainerStatusInput, run: ContainerRecord): ContainerState {
-  // All containers of a pod together may have 12 KiB.
+  // The termination messages of a pod's containers are limited to 12 KiB in total.
   const length = Math.floor(MESSAGE_CHARS_MAX / podContainers(input.pod).length);
   const message = (input.terminationMessages.get(run.id) ?? run.error)?.slice(0, length);
   return {
@@ -199,7 +199,7 @@ function terminatedReason(run: ContainerRecord, scheme: string): string {
   return run.exitCode === 0 ? 'Completed' : 'Error';
 }
 
-/** The end of the previous run, if only the last status contains it. */
+/** The termination state of the previous run, if it is only recorded in the last status. */
 function lastStateTold(input: ContainerStatusInput, run: ContainerRecord): ContainerState | undefined {
   const { previous } = input;
   const terminated = previous?.state?.terminated;

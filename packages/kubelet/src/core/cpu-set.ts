@@ -1,4 +1,4 @@
-/** Sets of CPUs in the kernel's list format: `0-3,8`. Pure. */
+/** Sets of CPUs in the kernel's list format: `0-3,8`. */
 export type CpuSet = ReadonlySet<number>;
 
 /** Throws if the text is not a list of CPUs. */

@@ -1,4 +1,4 @@
-/** Finds the image pull secrets of a pod that apply to an image. Pure; upstream: `credentialprovider/keyring.go`. */
+/** Finds the image pull secrets of a pod that apply to an image. Upstream: `credentialprovider/keyring.go`. */
 import type { RegistryCredentials } from '../runtime/types.ts';
 import { registryOf } from './image-names.ts';
 

@@ -1,4 +1,4 @@
-/** Determines the pod's resolv.conf from its DNS policy. Pure; upstream: `network/dns`. */
+/** Determines the pod's resolv.conf from its DNS policy. Upstream: `network/dns`. */
 import type { DnsConfig } from '../runtime/types.ts';
 import type { PodObject } from './types.ts';
 
@@ -15,7 +15,7 @@ export interface DnsInput {
 
 const NOTHING: DnsConfig = { servers: [], searches: [], options: [] };
 
-/** Of several lines with search domains the last one counts. */
+/** If there are several `search` lines, the last one wins. */
 export function parseResolvConf(text: string): DnsConfig {
   const lines = text.split('\n').map((line) =>
     line
@@ -42,7 +42,8 @@ export function podDns({
   const { dnsConfig, dnsPolicy = 'ClusterFirst', hostNetwork = false } = pod.spec;
   const isClusterFirst =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
-  // A server on the node's loopback, as a node that is a container has it, is out of a pod's reach. Cluster DNS passes names on to it.
+  // Pods cannot reach a name server on the node's loopback address, which is common when the node is a container. Cluster DNS forwards to
+  // it.
   const isOutOfReach =
     !hostNetwork &&
     nodeDns.servers.length > 0 &&
@@ -88,7 +89,7 @@ export function podHostname(pod: PodObject): string {
   return name.slice(0, 63).replace(/[-.]+$/, '');
 }
 
-/** The domain in which the pod's headless Service has its host name; undefined without a subdomain. */
+/** The DNS domain that the pod gets from its headless Service. Undefined if it has no subdomain. */
 export function podDomain(pod: PodObject, domain: string): string | undefined {
   const { subdomain } = pod.spec;
   return subdomain === undefined || subdomain === ''

@@ -75,7 +75,7 @@ function missing(kind: string, name: string): ConfigError {
   return new ConfigError(`${kind.toLowerCase()} "${name}" not found`);
 }
 
-/** Expands a `subPathExpr`. Throws if a variable is missing or empty, because the path would be another one. */
+/** Expands a `subPathExpr`. Throws if a variable is missing or empty, because the result would be a different path. */
 export function expandPath(text: string, env: ReadonlyMap<string, string>): string {
   const missing = new Set<string>();
   const path = expand(text, (name) => {

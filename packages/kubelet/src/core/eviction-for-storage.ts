@@ -1,4 +1,4 @@
-/** Checks whether a pod writes more to the node's disk than its limits allow. Pure; upstream: `localStorageEviction`. */
+/** Checks whether a pod writes more to the node's disk than its limits allow. Upstream: `localStorageEviction`. */
 import { bytesOf } from '@kubelab/api';
 import { type PodObject } from './types.ts';
 

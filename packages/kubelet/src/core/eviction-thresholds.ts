@@ -1,4 +1,4 @@
-/** Thresholds at which a node runs short of a resource: `--eviction-hard=memory.available<100Mi,nodefs.available<10%`. Pure. */
+/** Thresholds at which a node runs short of a resource: `--eviction-hard=memory.available<100Mi,nodefs.available<10%`. */
 import { bytesOf } from '@kubelab/api';
 
 export const SIGNALS = [

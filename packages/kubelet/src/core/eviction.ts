@@ -1,5 +1,5 @@
 /**
- * Chooses the pod to evict when the node runs short of a resource. Pure; upstream: `pkg/kubelet/eviction`.
+ * Chooses the pod to evict when the node runs short of a resource. Upstream: `pkg/kubelet/eviction`.
  * Invariants
  *   EVICT-1  critical pods are never chosen
  */
@@ -31,7 +31,7 @@ const RULES: Readonly<Record<Signal, SignalRule>> = {
   'pid.available': { pressure: 'PIDPressure', resource: 'pids', usage: 'processCount' },
 };
 
-/** The present resource usage of a pod. */
+/** The current resource usage of a pod. */
 export interface PodUsage {
   readonly memoryBytes: number;
   readonly diskBytes: number;
@@ -104,7 +104,7 @@ export function resourceOf({ signal }: Threshold): string {
   return RULES[signal].resource;
 }
 
-/** With upstream's text, so that alerts which depend on it keep working. It names the containers that use more than they asked for. */
+/** Uses upstream's wording, because alerts may match it. Names the containers that use more than their requests. */
 export function evictionMessage(
   pod: PodObject,
   { threshold, measured }: MetThreshold,
@@ -142,7 +142,7 @@ export function quantity(amount: number): string {
   return whole >= 2 ** 20 ? `${Math.floor(whole / 2 ** 10)}Ki` : String(whole);
 }
 
-/** The reason why a node that is short of a resource does not accept the pod; undefined if it does. */
+/** Returns why a node under resource pressure rejects the pod, or undefined if the pod is accepted. */
 export function pressureRefusal(
   pod: PodObject,
   pressures: ReadonlySet<Pressure>,

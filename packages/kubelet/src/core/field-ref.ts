@@ -1,4 +1,4 @@
-/** The downward API: fields of the pod and resources of its containers as text. Pure. */
+/** The downward API: fields of the pod and resources of its containers as text. */
 import { amountOf } from '@kubelab/api';
 import { limitOf } from './resources.ts';
 import type { ContainerSpec, PodObject } from './types.ts';

@@ -1,5 +1,5 @@
 /**
- * Determines which images and containers can be removed from a node. Pure; upstream: `images/image_gc_manager.go` and `kuberuntime_gc.go`.
+ * Determines which images and containers can be removed from a node. Upstream: `images/image_gc_manager.go` and `kuberuntime_gc.go`.
  */
 import type { ContainerRecord, ImageInfo } from '../runtime/types.ts';
 import type { Measurement } from './eviction-thresholds.ts';
@@ -51,7 +51,7 @@ export function imagesToRemove(
   return { remove: [...remove], isShort: excess > 0 };
 }
 
-/** The oldest ended runs beyond `max`. The last run of each container is kept as long as there are others to remove. */
+/** The oldest exited runs beyond `max`. Each container's last run is kept as long as there are others to remove. */
 export function deadContainersToRemove(
   containers: readonly ContainerRecord[],
   max: number,

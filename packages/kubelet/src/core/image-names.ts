@@ -1,4 +1,4 @@
-/** Handles names of images: their registry, and file names for archives. Pure. */
+/** Handles names of images: their registry, and file names for archives. */
 const DEFAULT_REGISTRY = 'docker.io';
 
 /** Returns `quay.io` for `quay.io/a/b:1`, and `docker.io` for `nginx`. */

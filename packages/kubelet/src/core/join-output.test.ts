@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { missedOutput } from './join-output.ts';
 
-test('what the live output of a container lacks is taken from its log once', () => {
+test("output that is missing from a container's live stream is read from its log without duplicates", () => {
   const cases: [title: string, logged: string, live: string, hasEnded: boolean, missed: string][] = [
     ['the container wrote everything before', 'hello\n', '', true, 'hello\n'],
     ['the live output has everything', 'hello\n', 'hello\n', true, ''],

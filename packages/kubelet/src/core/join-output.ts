@@ -1,7 +1,7 @@
 /**
- * Finds what a reader of a container's live output has missed. `logged` is what the log has since shortly before the live output began,
- * and `live` is the live output so far. They end at nearly the same place, but either can be a little behind the other. Returns the
- * beginning of `logged` that is not in `live`. `hasEnded` says that neither will grow any more.
+ * Finds the output that a client missed before it attached. `logged` is the log from shortly before the live output started, and `live` is
+ * the live output so far. They end at nearly the same point, but either can lag slightly. Returns the prefix of `logged` that is not in
+ * `live`. `hasEnded` means that neither will grow any more.
  */
 export function missedOutput(
   logged: Buffer,
@@ -14,7 +14,7 @@ export function missedOutput(
   return logged.subarray(0, whole >= 0 ? whole : logged.length - overlap(logged, live));
 }
 
-/** The length of the longest end of `logged` with which `live` begins, by the algorithm of Knuth, Morris and Pratt. */
+/** The length of the longest suffix of `logged` that is a prefix of `live`, found with the Knuth-Morris-Pratt algorithm. */
 function overlap(logged: Buffer, live: Buffer): number {
   const borders = new Int32Array(live.length);
   for (let i = 1, length = 0; i < live.length; i++) {

@@ -26,7 +26,7 @@ function pod(name: string, spec: Partial<PodObject['spec']> = {}, memory?: strin
 }
 
 describe('eviction', () => {
-  test('thresholds are amounts or shares; 0 turns one off; nonsense is named', () => {
+  test('thresholds are quantities or percentages, 0 disables one, and invalid ones are reported', () => {
     assert.deepEqual(
       parseThresholds('f', ['memory.available<100Mi', 'nodefs.available<10%', 'pid.available<0%']),
       [
@@ -40,7 +40,7 @@ describe('eviction', () => {
     assert.throws(() => softThresholds(['memory.available<1Gi'], new Map()), /eviction-soft-grace-period/);
   });
 
-  test('a threshold is met below its amount or share', () => {
+  test('a threshold is met below its quantity or percentage', () => {
     const thresholds = parseThresholds('f', ['memory.available<100Mi', 'nodefs.available<10%']);
     const met = metThresholds(thresholds, {
       'memory.available': { available: 99 * MiB, capacity: 1024 * MiB },
@@ -52,7 +52,7 @@ describe('eviction', () => {
     );
   });
 
-  test('EVICT-1 first who uses more than it asked for, then the lower priority, then the larger use; never critical ones', () => {
+  test('EVICT-1 pods are ranked by usage above requests, then priority, then usage, and critical pods are never evicted', () => {
     const usage: Record<string, number> = {
       modest: 90,
       greedy: 150,
@@ -77,7 +77,7 @@ describe('eviction', () => {
     assert.deepEqual(ranked, ['greedier', 'greedy', 'important', 'modest']);
   });
 
-  test('the message tells the resource, the threshold and who used how much', () => {
+  test("the message names the resource, the threshold and each container's usage", () => {
     const [threshold] = parseThresholds('f', ['memory.available<100Mi']);
     assert.ok(threshold !== undefined);
     const measured = { available: 50 * MiB, capacity: 1024 * MiB };
@@ -99,7 +99,7 @@ describe('eviction', () => {
     ]);
   });
 
-  test('under memory pressure only pods that ask for something come in, under disk pressure none', () => {
+  test('memory pressure rejects BestEffort pods, and disk pressure rejects all pods', () => {
     const memory = new Set(['MemoryPressure'] as const);
     assert.equal(pressureRefusal(pod('p'), memory, false), undefined);
     assert.equal(pressureRefusal(pod('p'), memory, true), 'The node had condition: [MemoryPressure]. ');
@@ -107,7 +107,7 @@ describe('eviction', () => {
     assert.equal(pressureRefusal(pod('p'), new Set(), true), undefined);
   });
 
-  test('what a pod writes is held against its volume’s, its containers’ and its own limit', () => {
+  test('ephemeral storage is checked against the volume, container and pod limits', () => {
     const limits = { resources: { limits: { 'ephemeral-storage': '20Mi' } } };
     const writer = pod('p', {
       containers: [{ name: 'app', ...limits }],
@@ -127,8 +127,8 @@ describe('eviction', () => {
   });
 });
 
-describe('what pods may use', () => {
-  test('reserved amounts and hard thresholds are kept back', () => {
+describe('allocatable resources', () => {
+  test('reserved amounts and hard thresholds are subtracted', () => {
     const capacity = { cpu: '4', memory: '1Gi', pods: '110' };
     const thresholds = parseThresholds('f', ['memory.available<100Mi']);
     const held = reservedByThresholds(thresholds, { memory: 1024 * MiB });
@@ -143,7 +143,7 @@ describe('what pods may use', () => {
   });
 });
 
-describe('garbage', () => {
+describe('garbage collection', () => {
   const image = (id: string, lastUsedMs: number, more: Partial<ImageUse> = {}): ImageUse => ({
     id,
     names: [id],
@@ -160,7 +160,7 @@ describe('garbage', () => {
       ({ id }) => id,
     );
 
-  test('images go when the disk is fuller than its mark, the longest unused first, and only as many as it takes', () => {
+  test('above the high threshold, only as many images as necessary are removed, least recently used first', () => {
     const images = [
       image('used', 0, { isUsed: true }),
       image('pinned', 0, { isPinned: true }),
@@ -175,7 +175,7 @@ describe('garbage', () => {
     assert.deepEqual(ids(images, 90, { maxAgeMs: 9_850 }), ['a']);
   });
 
-  test('dead containers beyond the number go, the last run of each stays longest', () => {
+  test("dead containers beyond the limit are removed, and each container's latest run is removed last", () => {
     const run = (name: string, attempt: number, finishedAtMs: number): ContainerRecord => ({
       id: `${name}${attempt}`,
       pod: { name: 'p', namespace: 'd', uid: 'u' },

@@ -15,7 +15,7 @@ const node = (conditions: Readonly<Record<string, string>>, more: object = {}, b
 const reasons = (before: NodeObject | undefined, after: NodeObject) =>
   nodeEvents(before, after).map(({ reason }) => reason);
 
-test('a node tells each change of its conditions, of its scheduling and of its boot', () => {
+test('a node records an event when its conditions, schedulability or boot ID change', () => {
   const fresh = node({ MemoryPressure: 'False', Ready: 'False' });
   const ready = node({ MemoryPressure: 'False', Ready: 'True' });
   assert.deepEqual(reasons(undefined, fresh), ['NodeHasSufficientMemory']);

@@ -1,4 +1,4 @@
-/** Events about the node itself, which `kubectl describe node` lists. Pure; upstream: `nodestatus/setters.go`, `kubelet_node_status.go`. */
+/** Events about the node itself, which `kubectl describe node` lists. Upstream: `nodestatus/setters.go`, `kubelet_node_status.go`. */
 import { getCondition } from '@kubelab/api';
 import type { NodeObject } from './types.ts';
 
@@ -28,7 +28,7 @@ export function nodeEvents(before: NodeObject | undefined, after: NodeObject): N
     const status = getCondition(after.status?.conditions, type)?.status;
     if (status !== 'True' && status !== 'False') return [];
     const known = getCondition(before?.status?.conditions, type)?.status;
-    // A new Node is never Ready yet, which is no event.
+    // A new Node always starts as NotReady, so that needs no event.
     return known === status || (known === undefined && type === 'Ready') ? [] : [isNow(reasons[status])];
   });
   const [wasOpen, isOpen] = [before, after].map((node) => node?.spec?.unschedulable !== true);

@@ -72,7 +72,7 @@ export function portMappingsOf(pod: PodObject): PortMapping[] {
 }
 
 export interface RulesInput {
-  /** Those of all families, with a comma between them; so are the cluster's. */
+  /** A comma-separated list with one CIDR per IP family, as for the cluster's CIDRs. */
   readonly podCidr: string;
   readonly clusterCidr: string;
   readonly nodeIps: readonly string[];
@@ -93,8 +93,8 @@ const WORDS = {
 } as const;
 
 /**
- * The kubelet's own nft table. Traffic from pods to the outside gets the node's address, while it keeps the pod's towards pods and nodes.
- * Host ports are forwarded to pods. The table is replaced as a whole in one transaction.
+ * The kubelet's own nft table. It masquerades traffic that leaves the cluster, but not traffic to pods and nodes, and forwards host ports
+ * to pods. The table is replaced in one transaction.
  */
 export function nftRules(input: RulesInput): string {
   return (['IPv4', 'IPv6'] as const)

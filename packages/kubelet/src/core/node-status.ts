@@ -1,4 +1,4 @@
-/** Creates the status of the Node object. Pure; upstream: `nodestatus/setters.go`. */
+/** Creates the status of the Node object. Upstream: `nodestatus/setters.go`. */
 import { rfc3339 } from '@kubelab/component-base';
 import {
   amountOf,
@@ -24,7 +24,7 @@ export interface NodeStatusInput {
   /** `docker://20.10.24`; undefined while the runtime is down. */
   readonly runtimeVersion: string | undefined;
   readonly hasPodCidr: boolean;
-  /** Present if somebody else's CNI plugin provides the pod network, with the reason if it is not ready. */
+  /** Set if a separately installed CNI plugin provides the pod network. Has the reason if the plugin is not ready. */
   readonly cniPlugin?: { readonly problem: string | undefined } | undefined;
   readonly images: readonly { readonly names: readonly string[]; readonly sizeBytes: number }[];
   readonly volumesInUse?: readonly string[];
@@ -103,7 +103,7 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
   };
 }
 
-/** API servers write `1024Mi` as `1Gi`. The same amount in another form would be taken for a change of the node, again and again. */
+/** API servers normalize `1024Mi` to `1Gi`. Any other form of the same quantity would look like a change on every sync. */
 function asStored(quantities: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(quantities).map(([name, quantity]) => [name, canonicalQuantity(quantity)]),
@@ -173,7 +173,7 @@ function conditions({
   ];
 }
 
-/** The status without heartbeats, to detect changes that have to be written at once. */
+/** The status without heartbeats, to detect changes that have to be written immediately. */
 export function withoutHeartbeats(status: DeepReadonly<NodeStatus> | undefined): unknown {
   return {
     ...status,
@@ -192,7 +192,7 @@ export function nodeLabels(nodeName: string, os: string, arch: string): Record<s
   };
 }
 
-/** The capacity minus the reserved amounts. Where something is reserved, it is in whole bytes or thousandths. */
+/** The capacity minus the reserved amounts. Resources with a reservation are given in bytes or millicores. */
 export function allocatableOf(
   capacity: Readonly<Record<string, string>>,
   ...reserved: readonly Readonly<Record<string, number>>[]

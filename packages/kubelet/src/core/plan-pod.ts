@@ -1,5 +1,5 @@
 /**
- * Plans the next actions for a pod, from its spec and the state of its containers. Pure; upstream: `computePodActions` of kuberuntime.
+ * Plans the next actions for a pod, from its spec and the state of its containers. Upstream: `computePodActions` of kuberuntime.
  * Invariants
  *   POD-1  regular containers start only after all init containers have succeeded, in order
  *   POD-2  a container that runs according to its spec is never stopped, unless a rule restarts all containers
@@ -36,7 +36,7 @@ export interface PlanInput {
   readonly probes: ProbeResults;
   /** The last known status, for containers that no longer exist in the runtime. */
   readonly previous: DeepReadonly<PodStatus> | undefined;
-  /** Runs that were stopped because their container has changed. They are replaced whatever the restart policy is. */
+  /** Runs that were stopped because their container's spec changed. They are replaced regardless of the restart policy. */
   readonly replaced?: ReadonlySet<string>;
 }
 
@@ -56,7 +56,7 @@ export interface StartAction {
 }
 
 export interface PodPlan {
-  /** All containers have ended and none is to be restarted, so the rest of the pod can be stopped. */
+  /** All containers have exited and none is to be restarted, so the rest of the pod can be stopped. */
   readonly isFinished: boolean;
   /** There is no working sandbox: remove the old ones, and create one with this attempt number. */
   readonly newSandbox: { readonly attempt: number } | undefined;
@@ -187,7 +187,7 @@ function killReason(
   return probes.startup(record.id) === 'failed' ? 'startup' : undefined;
 }
 
-/** The end of a container according to the last status, if the runtime no longer has the container. */
+/** The container's termination state from the last status, if the runtime no longer has the container. */
 function endedBefore({ previous }: PlanInput, name: string): Ended | undefined {
   const status = previous?.containerStatuses?.find((entry) => entry.name === name);
   const terminated = status?.state?.terminated;

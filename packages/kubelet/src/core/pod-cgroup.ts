@@ -1,4 +1,4 @@
-/** The cgroups of pods and of their QoS classes. Pure; upstream: `cm/helpers_linux.go` and `cm/qos_container_manager_linux.go`. */
+/** The cgroups of pods and of their QoS classes. Upstream: `cm/helpers_linux.go` and `cm/qos_container_manager_linux.go`. */
 import { podLimits, podQosClass, podRequests } from '@kubelab/api';
 import { CPU_PERIOD_US } from '../runtime/types.ts';
 import { cpuQuota, cpuShares, limitOf, type NodeSize } from './resources.ts';
@@ -6,7 +6,7 @@ import type { PodObject } from './types.ts';
 
 export type CgroupVersion = 1 | 2;
 
-/** What the kernel gives a group. A missing limit means none. */
+/** The settings of a cgroup. A missing limit means unlimited. */
 export interface CgroupSettings {
   readonly cpuShares: number;
   readonly cpuQuotaUs?: number | undefined;
@@ -20,7 +20,7 @@ export function qosFolder(pod: PodObject): string {
   return QOS_FOLDERS[podQosClass(pod)];
 }
 
-/** A pod has a limit as a whole if it names one, or if each of its containers has one. */
+/** A pod's cgroup has a limit if the pod sets one, or if all of its containers do. */
 export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSettings {
   const limits = podLimits(pod);
   const limit = (name: 'cpu' | 'memory') => {
@@ -48,7 +48,7 @@ export function widest(before: CgroupSettings, after: CgroupSettings): CgroupSet
   };
 }
 
-/** Burstable pods together weigh as much as they ask for. */
+/** The weight of the Burstable class is the sum of its pods' CPU requests. */
 export function burstableSettings(pods: readonly PodObject[]): CgroupSettings {
   const millis = pods
     .filter((pod) => podQosClass(pod) === 'Burstable')
@@ -56,7 +56,7 @@ export function burstableSettings(pods: readonly PodObject[]): CgroupSettings {
   return { cpuShares: cpuShares(millis) };
 }
 
-/** Best-effort pods only get the time that others leave. */
+/** BestEffort pods only get idle CPU time. */
 export const BEST_EFFORT_SETTINGS: CgroupSettings = { cpuShares: cpuShares(0) };
 
 /** The files to write, relative to the root of all cgroups; with version 1 the first part is the hierarchy. */
@@ -80,7 +80,7 @@ export function cgroupFiles(
   ];
 }
 
-/** Shares of version 1 (2 to 262144) as a weight of version 2 (1 to 10000), as engines convert them. */
+/** Converts cgroup v1 shares (2 to 262144) to a cgroup v2 weight (1 to 10000), as container runtimes do. */
 function cpuWeight(shares: number): number {
   return 1 + Math.floor(((Math.min(262_144, shares) - 2) * 9999) / 262_142);
 }

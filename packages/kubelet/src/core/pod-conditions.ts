@@ -16,7 +16,7 @@ export interface ConditionsInput {
   readonly previous: readonly DeepReadonly<PodCondition>[];
   readonly resizeProblem?: ResizeProblem | undefined;
   readonly resizing?: { readonly error?: string } | undefined;
-  /** True if the node itself ends the pod to free resources. */
+  /** True if the kubelet is evicting the pod to free resources. */
   readonly isEvicted?: boolean;
   /** RFC 3339. */
   readonly now: string;

@@ -167,7 +167,7 @@ for (const [title, input, want] of phases) {
   test(`phase: ${title}: ${want}`, () => assert.equal(status(input).phase, want));
 }
 
-test('before anything ran: ContainerCreating, or PodInitializing behind init containers', () => {
+test('containers that have not started are ContainerCreating, or PodInitializing if there are init containers', () => {
   assert.deepEqual(status().containerStatuses?.[0]?.state, { waiting: { reason: 'ContainerCreating' } });
   const behind = status({ pod: pod({ initContainers: [{ name: 'i' }] }) });
   assert.deepEqual(behind.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
@@ -184,7 +184,7 @@ test('before anything ran: ContainerCreating, or PodInitializing behind init con
   );
 });
 
-test('a container that waits for its next try shows why, and how the last one ended', () => {
+test('a container that is waiting to restart shows the reason and its last termination state', () => {
   const runtime = withRuns(run('a', 'exited', { attempt: 2, exitCode: 137, oomKilled: true }));
   const waiting = new Map([['a', { reason: 'CrashLoopBackOff', message: 'm' }]]);
   const container = status({ runtime, waiting }).containerStatuses?.[0];
@@ -194,7 +194,7 @@ test('a container that waits for its next try shows why, and how the last one en
   assert.equal(container?.ready, false);
 });
 
-test('the run before this one is the last state, and its message is told', () => {
+test('the previous run is reported as lastState, with its message', () => {
   const runtime = withRuns(run('a', 'running', { attempt: 1 }), run('a', 'exited', crash));
   const container = status({ runtime, terminationMessages: new Map([['a0', 'bye']]) }).containerStatuses?.[0];
   assert.deepEqual(container?.lastState?.terminated, {
@@ -208,14 +208,14 @@ test('the run before this one is the last state, and its message is told', () =>
   assert.ok(container?.state?.running !== undefined);
 });
 
-test('a run that only the last status remembers is still the last state', () => {
+test('a run that only exists in the previous status is still reported as lastState', () => {
   const previous: PodStatus = status({ runtime: withRuns(run('a', 'exited', { exitCode: 255 })) });
   const container = status({ previous, runtime: withRuns(run('a', 'running', { attempt: 1 })) })
     .containerStatuses?.[0];
   assert.equal(container?.lastState?.terminated?.exitCode, 255);
 });
 
-test('a container of an ended pod that nobody saw end is ContainerStatusUnknown', () => {
+test('a container of a terminated pod is ContainerStatusUnknown if its exit was not observed', () => {
   const previous: PodStatus = status({ runtime: withRuns(run('a', 'running')) });
   const container = status({ previous, isFinished: true }).containerStatuses?.[0];
   assert.deepEqual(
@@ -246,7 +246,7 @@ test('STATUS-2 a condition keeps its transition time until its status changes', 
   assert.equal(ready(changed)?.message, 'containers with unready status: [a]');
 });
 
-test('readiness gates hold Ready back, and conditions of others are kept', () => {
+test('readiness gates block Ready, and conditions set by others are kept', () => {
   const gated = pod({ readinessGates: [{ conditionType: 'example.com/lb' }] });
   const runtime = withRuns(run('a', 'running'));
   const closed = status({ pod: gated, runtime });
@@ -266,7 +266,7 @@ test('a pod on the host network has the address of its node', () => {
   assert.equal(status({ pod: pod({ hostNetwork: true }), runtime }).podIP, '192.0.2.1');
 });
 
-test('each engine’s reason for a container that could not start, and a message of limited length', () => {
+test('a start failure has each runtime’s own reason, and a truncated message', () => {
   const runtime = withRuns(run('a', 'exited', { error: 'no such file', exitCode: 128 }));
   const ended = (more: Partial<PodStatusInput>) =>
     status({ pod: pod({ restartPolicy: 'Never' }), runtime, ...more }).containerStatuses?.[0]?.state
@@ -281,7 +281,7 @@ test('each engine’s reason for a container that could not start, and a message
   );
 });
 
-test('the status lists the mounts, and whether those below a read-only one are read-only', () => {
+test('the status lists the mounts, and whether read-only ones are recursively read-only', () => {
   const volumeMounts = [
     { name: 'data', mountPath: '/data' },
     { name: 'conf', mountPath: '/etc/conf', readOnly: true },

@@ -1,5 +1,5 @@
 /**
- * Derives a pod's status from the state of its containers. Pure; upstream: `generateAPIPodStatus`, `getPhase`, `status/generate.go`.
+ * Derives a pod's status from the state of its containers. Upstream: `generateAPIPodStatus`, `getPhase`, `status/generate.go`.
  * Invariants
  *   STATUS-1  a terminal phase is never left
  *   STATUS-2  a condition's transition time changes only together with its status
@@ -35,19 +35,19 @@ export interface PodStatusInput {
   readonly terminationMessages: ReadonlyMap<string, string>;
   readonly nowMs: number;
   readonly hostIp: string;
-  /** All addresses of the node; absent: `hostIp` alone. */
+  /** All addresses of the node. The default is just `hostIp`. */
   readonly hostIps?: readonly string[] | undefined;
   readonly qosClass: string;
   readonly scheme: string;
   /** True if all containers of the pod were stopped. */
   readonly isFinished: boolean;
-  /** Set if the node itself made the pod fail: it refused or evicted the pod, or the deadline was exceeded. */
+  /** Set if the kubelet failed the pod: it was rejected or evicted, or exceeded its deadline. */
   readonly failure: { readonly reason: string; readonly message: string } | undefined;
-  /** Runs that were stopped because their container has changed. They do not end the pod, whatever the restart policy is. */
+  /** Runs that were stopped because their container's spec changed. They do not terminate the pod, regardless of the restart policy. */
   readonly replaced?: ReadonlySet<string>;
   readonly resizeProblem?: ResizeProblem | undefined;
   readonly resizing?: { readonly error?: string } | undefined;
-  /** The resources of the pod as a whole that are in effect, if it names any. */
+  /** The pod-level resources that are in effect, if the pod sets any. */
   readonly appliedResources?: Resources;
   /** The resources that are in effect for each running container. */
   readonly applied?: Allocation | undefined;
@@ -89,7 +89,7 @@ export function podStatus(input: PodStatusInput): PodStatus {
   const isOver = input.isFinished || isPodTerminal(previous);
   const podIps = ip === '' && isOver ? (previous?.podIPs ?? []).map((entry) => entry.ip) : ips;
   const { generation } = pod.metadata;
-  // kubectl shows the reason of a pod that the node refused only if no container has another one.
+  // kubectl only shows a rejected pod's reason if no container has a reason of its own.
   const isRefused =
     input.failure !== undefined && sandbox === undefined && containerStatusesOf(previous).length === 0;
   return {
@@ -135,7 +135,7 @@ function wholePodResources({ pod, appliedResources }: PodStatusInput): Partial<P
   };
 }
 
-/** The addresses of a sandbox, that of the cluster's first family first; none while it has none. */
+/** The addresses of a sandbox, with the cluster's primary IP family first. Empty until it has an address. */
 export function addressesOf(sandbox: Pick<PodSandbox, 'ip' | 'moreIps'> | undefined): readonly string[] {
   return sandbox === undefined || sandbox.ip === '' ? [] : [sandbox.ip, ...(sandbox.moreIps ?? [])];
 }
@@ -208,7 +208,7 @@ function phaseOf(
   return succeeded === regular.length ? 'Succeeded' : 'Failed';
 }
 
-/** The present end, or that of the last run if the container waits for a restart. */
+/** The container's termination state, or that of its last run if it is waiting to restart. */
 function lastEnd(status: ContainerStatus) {
   return (
     status.state?.terminated ??

@@ -1,4 +1,4 @@
-/** Determines when a certificate is renewed. Pure. */
+/** Determines when a certificate is renewed. */
 
 /**
  * Upstream's range: between 70 and 90 percent of its lifetime, at random, so that nodes that joined together do not renew at the same time.

@@ -1,6 +1,6 @@
 /**
  * In-place resize: the resources of a pod may change while it runs. The node only accepts a change that fits; until then the pod keeps its
- * previous resources. Pure; upstream: `kubelet/allocation`.
+ * previous resources. Upstream: `kubelet/allocation`.
  */
 import { amountOf, podRequests, type ResourceRequirements, semanticEqual } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
@@ -15,9 +15,7 @@ const WHOLE_POD = '';
 /** The resources that each container has, by name, and those of the pod as a whole. */
 export type Allocation = ReadonlyMap<string, Resources>;
 
-/**
- * For a pod that is already running, they are taken from its status. So a restarted kubelet does not treat a refused change as accepted.
- */
+/** For a running pod, the resources are taken from its status, so that a restarted kubelet does not treat a rejected resize as accepted. */
 export function allocationOf(pod: PodObject): Map<string, Resources> {
   const told = containerStatusesOf(pod.status);
   return new Map<string, Resources>(

@@ -1,4 +1,4 @@
-/** Converts a container's requests, limits and security context to the form that runtimes need. Pure. */
+/** Converts a container's requests, limits and security context to the form that runtimes need. */
 import { amountOf, bytesOf, cpuMillis, isSidecar, podQosClass, podRequests } from '@kubelab/api';
 import {
   type ContainerResources,
@@ -74,7 +74,7 @@ function oomScore(pod: PodObject, container: ContainerSpec, node: NodeSize): num
   const scoreOf = (bytes: number) =>
     OOM_BEST_EFFORT - Math.floor((OOM_BEST_EFFORT * (bytes + share)) / Math.max(1, node.memoryBytes));
   const own = scoreOf(requestOf(container));
-  // A sidecar lives at least as long as the containers that it serves.
+  // A sidecar must not be OOM-killed before the main containers.
   const score = isSidecar(container)
     ? Math.min(own, scoreOf(Math.min(...pod.spec.containers.map(requestOf))))
     : own;

@@ -1,4 +1,4 @@
-/** Decides whether a container that has ended is restarted. Pure; upstream: `ShouldContainerBeRestarted`. */
+/** Decides whether a container that has exited is restarted. Upstream: `ShouldContainerBeRestarted`. */
 import { getCondition } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord } from '../runtime/types.ts';
@@ -7,7 +7,7 @@ import { type ContainerSpec, newestByName, podContainers, type PodObject, type P
 /** The result of a run. */
 export type Ended = Pick<ContainerRecord, 'state' | 'exitCode'>;
 
-/** The container's own rules take precedence over its policy, and that over the pod's. */
+/** The order of precedence is the container's restart rules, the container's policy, and the pod's policy. */
 export function shouldRestart(pod: PodObject, container: ContainerSpec, ended: Ended): boolean {
   if (pod.metadata.deletionTimestamp !== undefined || ended.state === 'running') return false;
   return ended.state === 'created' || restartsAfter(pod, container, ended.exitCode ?? 0);
@@ -33,7 +33,7 @@ export function restartsAfter(pod: PodObject, container: ContainerSpec, exitCode
   }
 }
 
-/** An init container that has succeeded is not run again, whatever the policy is. */
+/** An init container that has succeeded is not run again, regardless of the policy. */
 export function initRestartsAfter(pod: PodObject, container: ContainerSpec, exitCode: number): boolean {
   return exitCode !== 0 && restartsAfter(pod, container, exitCode);
 }

@@ -51,7 +51,7 @@ const fields = {
   allocatable: { cpuMillis: 4000, memoryBytes: 4 * 2 ** 30 },
 };
 
-test('expand: known names, unknown names, escapes', () => {
+test('expand handles known names, unknown names and escapes', () => {
   const lookup = (name: string) => ({ A: '1', B: '2' })[name];
   const cases: [string, string][] = [
     ['$(A)-$(B)', '1-2'],
@@ -93,7 +93,7 @@ describe('environment', () => {
     );
   });
 
-  test('what is missing is an error unless it is optional', () => {
+  test('a missing reference is an error unless it is optional', () => {
     const missing = (ref: object) =>
       env({ env: [{ name: 'A', valueFrom: { configMapKeyRef: ref as never } }] });
     assert.throws(() => missing({ name: 'no', key: 'a' }), new ConfigError('configmap "no" not found'));
@@ -105,7 +105,7 @@ describe('environment', () => {
     assert.throws(() => env({ envFrom: [{ secretRef: { name: 'no' } }] }), /secret "no" not found/);
   });
 
-  test('fields of the pod and of its resources', () => {
+  test('variables can refer to pod fields and resources', () => {
     const cases: [string, string | undefined][] = [
       ['metadata.name', 'web-0'],
       ['metadata.namespace', 'shop'],
@@ -127,7 +127,7 @@ describe('environment', () => {
     assert.equal(resource('limits.cpu'), '4'); // the node's
   });
 
-  test('service variables: the namespace by wish, kubernetes always', () => {
+  test('service variables follow enableServiceLinks, and the kubernetes Service is always included', () => {
     const service = (namespace: string, name: string, clusterIP: string): Service => ({
       metadata: { name, namespace, uid: '', resourceVersion: '', creationTimestamp: '' },
       spec: { clusterIP, ports: [{ port: 80, name: 'http', protocol: 'TCP' }] },
@@ -177,7 +177,7 @@ describe('environment', () => {
     assert.equal(ofNode, '9');
   });
 
-  test('a path with a missing or empty variable is refused, as it would name another folder', () => {
+  test('a path with a missing or empty variable is rejected, because it would refer to another folder', () => {
     const variables = new Map([
       ['A', '1'],
       ['EMPTY', ''],
@@ -190,7 +190,7 @@ describe('environment', () => {
   });
 });
 
-test('back-off: the first try is free, then 10 s doubling to 5 min, forgotten after 10 good minutes', () => {
+test('the first restart is immediate, then the backoff doubles from 10 s to 5 min and resets after 10 minutes', () => {
   const backoff = new Backoff();
   const delays: number[] = [];
   let nowMs = 0;
@@ -220,7 +220,7 @@ test('names and hashes of containers', () => {
   );
 });
 
-test('a pod’s dnsConfig is added to the node’s file where its policy names that', () => {
+test('a pod’s dnsConfig is merged with the node’s resolv.conf if its policy uses that file', () => {
   const dns = (spec: Partial<PodObject['spec']>, server: string) =>
     podDns({
       pod: pod(spec),
@@ -243,7 +243,7 @@ test('a pod’s dnsConfig is added to the node’s file where its policy names t
   assert.equal(dns({ dnsPolicy: 'Default' }, '10.0.0.1'), undefined);
 });
 
-test('DNS by policy', () => {
+test('DNS settings follow dnsPolicy', () => {
   const dns = (spec: Partial<PodObject['spec']>) =>
     podDns({ pod: pod(spec), clusterDns: ['10.96.0.10'], clusterDomain: 'cluster.local' });
   const cluster = {
@@ -289,7 +289,7 @@ describe('resources and security', () => {
       { cpuMillis: 4000, memoryBytes: memory },
     );
 
-  test('requests become shares, limits become limits, nobody goes below zero', () => {
+  test('requests become CPU shares, limits become cgroup limits, and no value is negative', () => {
     assert.deepEqual(resources({}), { cpuShares: 2, oomScoreAdj: 1000 });
     const limits = { cpu: '500m', memory: '64Mi' };
     assert.deepEqual(resources({ resources: { limits, requests: limits } }), {
@@ -305,7 +305,7 @@ describe('resources and security', () => {
     assert.equal(resources({ resources: { requests: { memory: '4Gi' } } }).oomScoreAdj, 3);
   });
 
-  test('Guaranteed pods and a node’s own are killed last, and a sidecar not before those that it serves', () => {
+  test('Guaranteed and node-critical pods are OOM-killed last, and a sidecar not before the main containers', () => {
     const size = { cpuMillis: 4000, memoryBytes: memory, oomScoreMin: -1000 };
     const asks = (bytes: string) => ({ resources: { requests: { memory: bytes } } });
     const score = (spec: Partial<PodObject['spec']>, container: ContainerSpec) =>
@@ -321,7 +321,7 @@ describe('resources and security', () => {
     assert.equal(score({ containers, initContainers: [sidecar] }, sidecar), 500);
   });
 
-  test('the container overrides the pod', () => {
+  test("the container's security context overrides the pod's", () => {
     const security = containerSecurity(
       pod({ securityContext: { runAsUser: 1, runAsGroup: 2, fsGroup: 3, supplementalGroups: [4] } }),
       {
@@ -335,7 +335,7 @@ describe('resources and security', () => {
     assert.equal(security.noNewPrivileges, true);
   });
 
-  test('a group alone leaves the user to the image', () => {
+  test('with only runAsGroup, the user comes from the image', () => {
     const user = (runAs: object, imageUser: string) =>
       containerSecurity(pod({ securityContext: runAs }), { name: 'web' }, imageUser).user;
     assert.equal(user({ runAsGroup: 3000 }, '1000:1000'), '1000:3000');
@@ -344,7 +344,7 @@ describe('resources and security', () => {
     assert.equal(user({}, '1000'), undefined);
   });
 
-  test('seccomp: none by default, the engine’s or a file’s by wish, never for privileged ones', () => {
+  test('seccomp is off by default and for privileged containers, and otherwise uses the requested profile', () => {
     const seccomp = (own: object, isDefaultOn = false) =>
       containerSecurity(pod(), { name: 'web', securityContext: own }, '', isDefaultOn).seccomp;
     assert.deepEqual(seccomp({}), { type: 'unconfined' });
@@ -380,7 +380,7 @@ describe('admission on the node', () => {
   const asks = (cpu: string) => pod({ containers: [{ name: 'web', resources: { requests: { cpu } } }] });
   const allocatable = { cpu: 1000, memory: 2 ** 30, pods: 2 };
 
-  test('resources and the number of pods', () => {
+  test('checks resources and the number of pods', () => {
     assert.equal(admit(asks('600m'), self, [asks('400m')], allocatable), undefined);
     assert.equal(admit(asks('601m'), self, [asks('400m')], allocatable)?.reason, 'OutOfcpu');
     assert.equal(admit(asks('1m'), self, [pod(), pod()], allocatable)?.reason, 'OutOfpods');
@@ -399,7 +399,7 @@ describe('admission on the node', () => {
     assert.equal(refused(onPort(81), onPort(80)), undefined);
   });
 
-  test('node selector and required affinity', () => {
+  test('checks the node selector and required affinity', () => {
     const affinity = (operator: string, ...values: string[]): PodObject =>
       pod({
         affinity: {
@@ -426,7 +426,7 @@ describe('admission on the node', () => {
   });
 });
 
-test('image names: registry, tag, archive, policy, credentials', () => {
+test('derives the registry, tag, archive name, pull policy and credentials from an image name', () => {
   assert.deepEqual(['nginx', 'a/b', 'quay.io/a/b:1', 'localhost/x', 'h:5000/x'].map(registryOf), [
     'docker.io',
     'docker.io',
@@ -444,7 +444,7 @@ test('image names: registry, tag, archive, policy, credentials', () => {
   assert.deepEqual(archiveNames('nginx'), ['nginx_latest.tar', 'nginx.tar']);
   assert.equal(pullPolicyOf({ image: 'nginx' }), 'Always');
   assert.equal(pullPolicyOf({ image: 'nginx:1' }), 'IfNotPresent');
-  test('image names are judged as distribution judges them', () => {
+  test('image names are validated as in distribution/reference', () => {
     const digest = `sha256:${'0'.repeat(64)}`;
     const good = [
       'nginx',
@@ -464,7 +464,7 @@ test('image names: registry, tag, archive, policy, credentials', () => {
 });
 
 describe('the node', () => {
-  test('capacity over the machine’s own', () => {
+  test('configured capacity overrides the machine’s', () => {
     assert.deepEqual(parseCapacity(['cpu=2', 'example.com/gpu=1'], { cpu: '8', pods: '110' }), {
       cpu: '2',
       pods: '110',
@@ -473,7 +473,7 @@ describe('the node', () => {
     assert.throws(() => parseCapacity(['cpu'], {}), /not name=quantity/);
   });
 
-  test('Ready says what is missing, and keeps its transition time', () => {
+  test('the Ready condition names what is missing, and keeps its transition time', () => {
     const base = {
       nodeName: 'node-1',
       addresses: ['192.0.2.1'],
@@ -522,7 +522,7 @@ describe('the node', () => {
     assert.deepEqual([all, left], [{ memory: '4Gi' }, { memory: '3996Mi' }], 'as the API server stores them');
   });
 
-  test('routes: one for each other node; only our own are removed', () => {
+  test("each other node gets a route, and only the kubelet's own routes are removed", () => {
     const nodes = [
       node('node-1', '192.0.2.1', '10.244.1.0/24'),
       node('node-2', '192.0.2.2', '10.244.2.0/24'),
@@ -537,7 +537,7 @@ describe('the node', () => {
     assert.deepEqual(planRoutes(wanted, wanted), { replace: [], remove: [] });
   });
 
-  test('rules: masquerade to the outside only, host ports to pods', () => {
+  test('only external traffic is masqueraded, and host ports are forwarded to pods', () => {
     const ports = hostPortsOf(
       pod({ containers: [{ name: 'web', ports: [{ containerPort: 80, hostPort: 8080 }] }] }),
       '10.244.1.2',
@@ -568,7 +568,7 @@ describe('the node', () => {
     );
   });
 
-  test('a node of two families has a route and a table for each', () => {
+  test('a dual-stack node has a route and a table for each family', () => {
     const spec = { podCIDR: '10.244.2.0/24', podCIDRs: ['10.244.2.0/24', 'fd00:244:2::/64'] };
     const addresses = ['192.0.2.2', 'fd00::2'].map((address) => ({ type: 'InternalIP', address }));
     const other = { metadata: { name: 'node-2' }, spec, status: { addresses } } as unknown as NodeObject;
@@ -596,7 +596,7 @@ describe('the node', () => {
   });
 });
 
-test('pull secrets: the most specific name first, patterns, both forms of the file', () => {
+test('pull secrets match the most specific name first, and support wildcards and both file formats', () => {
   const login = (username: string) => ({ auth: Buffer.from(`${username}:p:w`).toString('base64') });
   const file = (auths: Record<string, unknown>) => parseDockerConfig(JSON.stringify({ auths }));
   const names = (image: string, ...configs: ReturnType<typeof file>[]) =>
@@ -619,7 +619,7 @@ test('pull secrets: the most specific name first, patterns, both forms of the fi
   ]);
 });
 
-test('a semaphore keeps its limit; urgent work goes first', async () => {
+test('a semaphore enforces its limit, and urgent work runs first', async () => {
   const semaphore = new Semaphore(2);
   const order: string[] = [];
   let running = 0;

@@ -1,4 +1,4 @@
-/** Checks whether this node's engine supports the security features that a pod requires. Pure. */
+/** Checks whether this node's engine supports the security features that a pod requires. */
 import type { AppArmorProfile, SELinuxOptions } from '@kubelab/api';
 import type { EngineFeatures } from '../runtime/types.ts';
 import type { ContainerSpec, PodObject } from './types.ts';

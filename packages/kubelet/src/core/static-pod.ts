@@ -1,4 +1,4 @@
-/** Static pods, which a node runs from its own manifests, and their mirror pods in the API. Pure; upstream: `kubelet/config/common.go`. */
+/** Static pods, which a node runs from its own manifests, and their mirror pods in the API. Upstream: `kubelet/config/common.go`. */
 import type { NewObject, Pod } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { NodeObject, PodObject } from './types.ts';

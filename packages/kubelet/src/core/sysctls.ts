@@ -1,4 +1,4 @@
-/** Decides which kernel parameters pods may set on this node. Pure; upstream: `kubelet/sysctl`. */
+/** Decides which kernel parameters pods may set on this node. Upstream: `kubelet/sysctl`. */
 import type { Refusal } from './admission.ts';
 import type { PodObject } from './types.ts';
 

@@ -96,7 +96,7 @@ export function isPodTerminal(status: DeepReadonly<PodStatus> | undefined): bool
   return status?.phase === 'Failed' || status?.phase === 'Succeeded';
 }
 
-/** Records an event about a pod. `container` names the one that it is about, if it is not about the whole pod. */
+/** Records an event about a pod, or about one of its containers if `container` is set. */
 export type PodEvent = (
   pod: PodObject,
   type: 'Normal' | 'Warning',

@@ -35,7 +35,7 @@ const PARALLEL_PULLS = 3;
 /** A failed pull is checked again after this time, so that the container's reason becomes ImagePullBackOff. */
 const BACK_OFF_SHOWS_AFTER_MS = 1_000;
 
-/** How registries say that an address has pulled too much. */
+/** Matches the rate limit errors of registries. */
 const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
 
 /**
@@ -71,7 +71,7 @@ export class ImageManager {
       throw new ImageError('InvalidImageName', message);
     }
     const policy = pullPolicyOf(container);
-    // Pods that arrive together share one question to the engine.
+    // Pods that start together share one request to the runtime.
     const known = await this.#once(`status ${image}`, () => runtime.imageStatus(image));
     const present = known ?? (policy === 'Never' ? await this.#takeLoaded(image) : undefined);
     if (present !== undefined && (policy !== 'Always' || (await this.#isCurrent(image, present)))) {
@@ -92,9 +92,9 @@ export class ImageManager {
     return this.#fetch(asker, image);
   }
 
-  /** Gives a node that was restored, added or stopped an image that the lab's other nodes got when it was loaded. */
+  /** Fetches an image that was loaded into the lab while this node was stopped or did not exist yet. */
   async #takeLoaded(image: string): Promise<ImageInfo | undefined> {
-    // This waits for no slot, because it is no pull.
+    // This is not a pull, so it does not count towards the limit on parallel pulls.
     await this.#once(`loaded ${image}`, () => this.#load(image, 'loaded'));
     return this.#options.runtime.imageStatus(image);
   }
@@ -181,7 +181,7 @@ export class ImageManager {
     }
   }
 
-  /** Loads the image from the first source that has it. Returns undefined then, and else what went wrong. */
+  /** Loads the image from the first source that has it. Returns undefined on success, and otherwise the errors. */
   async #load(image: string, scope: ImageScope): Promise<string[] | undefined> {
     const { runtime, sources, log } = this.#options;
     const failures: string[] = [];
@@ -246,7 +246,7 @@ export class ImageManager {
   }
 }
 
-/** The pod that wants the image, and for which of its containers. */
+/** The pod and the container that need the image. */
 interface Asker {
   readonly pod: PodObject;
   readonly container: string;

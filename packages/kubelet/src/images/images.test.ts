@@ -69,7 +69,7 @@ function setUp(sources: ImageSource[] = []) {
   return { clock, runtime, events, ensure };
 }
 
-test('IfNotPresent and Never take what the engine has and ask nobody', async () => {
+test("IfNotPresent and Never use the runtime's local image without contacting any source", async () => {
   const { runtime, ensure } = setUp([source('server', { a: 'new' })]);
   runtime.held.set('a', 'old');
   assert.equal((await ensure('a', 'IfNotPresent')).id, 'old');
@@ -77,7 +77,7 @@ test('IfNotPresent and Never take what the engine has and ask nobody', async () 
   assert.deepEqual(runtime.done, []);
 });
 
-test('Always fetches when the source has another image by that name, and only then', async () => {
+test('Always fetches an image only if the source has a different one with that name', async () => {
   const images = { a: 'one' };
   const { runtime, ensure } = setUp([source('server', images)]);
   await ensure('a', 'Always');
@@ -87,7 +87,7 @@ test('Always fetches when the source has another image by that name, and only th
   assert.equal((await ensure('a', 'Always')).id, 'two');
 });
 
-test('an engine that knows the same image by an id of its own gets it once', async () => {
+test('an image is loaded only once, even if the runtime gives it a different id', async () => {
   const { runtime, ensure } = setUp([source('server', { a: 'index-digest' })]);
   const load = runtime.loadImage.bind(runtime);
   runtime.loadImage = async (tar) => {
@@ -98,7 +98,7 @@ test('an engine that knows the same image by an id of its own gets it once', asy
   assert.deepEqual(runtime.done, ['load a']);
 });
 
-test('an archive that turns out not to hold the image leaves it to the registry', async () => {
+test('falls back to the registry if an archive does not contain the image', async () => {
   const image = `web@sha256:${'a'.repeat(64)}`;
   const other: ImageSource = {
     ...source('server', { [image]: '1' }),
@@ -109,7 +109,7 @@ test('an archive that turns out not to hold the image leaves it to the registry'
   assert.deepEqual(runtime.done, ['load web', `pull ${image}`]);
 });
 
-test('sources are asked in order; one that fails is passed over; the registry comes last', async () => {
+test('sources are tried in order, failing ones are skipped, and the registry comes last', async () => {
   const broken: ImageSource = {
     ...source('broken', {}),
     lookUp: () => Promise.reject(new Error('gone')),
@@ -120,12 +120,12 @@ test('sources are asked in order; one that fails is passed over; the registry co
   assert.deepEqual(runtime.done, ['load a', 'pull b']);
 });
 
-test('Never without the image is ErrImageNeverPull', async () => {
+test('Never fails with ErrImageNeverPull if the image is missing', async () => {
   const { ensure } = setUp();
   await assert.rejects(ensure('a', 'Never'), { reason: 'ErrImageNeverPull' });
 });
 
-test('Never takes an image that was loaded into the lab, but none that only the machine has', async () => {
+test('Never uses an image that was loaded into the lab, but not one that is only on the host', async () => {
   const all = source('server', { loaded: '1', built: '2' });
   const { runtime, events, ensure } = setUp([
     {
@@ -140,7 +140,7 @@ test('Never takes an image that was loaded into the lab, but none that only the 
   assert.deepEqual(events, ['Normal Pulled', 'Normal Pulled', 'Warning ErrImageNeverPull']);
 });
 
-test('a registry’s limit on pulls is told with the way out, which then works without a pull', async () => {
+test('a registry’s rate limit is reported with a workaround that needs no pull', async () => {
   const ofMachine: Record<string, string> = {};
   const { clock, runtime, ensure } = setUp([source('server', ofMachine)]);
   runtime.pullImage = () => Promise.reject(new Error('unexpected status: 429 Too Many Requests'));
@@ -153,7 +153,7 @@ test('a registry’s limit on pulls is told with the way out, which then works w
   assert.equal((await ensure('nginx', 'Always')).id, '1');
 });
 
-test('a failed pull backs off, 10 s then 20 s, and says so', async () => {
+test('a failed pull backs off for 10 s and then 20 s, and reports the backoff', async () => {
   const { clock, runtime, events, ensure } = setUp();
   const reasonOf = () =>
     ensure('a', 'IfNotPresent').then(
@@ -172,19 +172,19 @@ test('a failed pull backs off, 10 s then 20 s, and says so', async () => {
   assert.ok(events.includes('Normal BackOff') && events.includes('Warning Failed'));
 });
 
-test('a failed pull is looked at again at once, for people to see that it backs off, and then after the delay', async () => {
+test('a failed pull is synced again immediately to show the backoff, and again after the delay', async () => {
   const { ensure } = setUp();
   await assert.rejects(ensure('a', 'IfNotPresent'), { reason: 'ErrImagePull', retryAfterMs: 1_000 });
   await assert.rejects(ensure('a', 'IfNotPresent'), { reason: 'ImagePullBackOff', retryAfterMs: 10_000 });
 });
 
-test('IMAGE-1 however many wait, an image is fetched once', async () => {
+test('IMAGE-1 concurrent requests for an image share one fetch', async () => {
   const { runtime, ensure } = setUp([source('server', { a: '1' })]);
   await Promise.all(Array.from({ length: 10 }, () => ensure('a', 'IfNotPresent')));
   assert.deepEqual(runtime.done, ['load a']);
 });
 
-test('a folder of archives is a source by file names', async (context) => {
+test('a folder source finds archives by file name', async (context) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelet-images-'));
   context.after(() => rm(folder, { recursive: true, force: true }));
   await writeFile(join(folder, 'quay.io_a_b_1.tar'), 'x');
@@ -194,7 +194,7 @@ test('a folder of archives is a source by file names', async (context) => {
   assert.equal(String((await (await from.archive('quay.io/a/b:1')).toArray()).join('')), 'x');
 });
 
-test('the image server is asked over mutual TLS', async (context) => {
+test('the image server is contacted over mutual TLS', async (context) => {
   const now = Date.now();
   const ca = await createAuthority('ca', now);
   const serving = await issueCertificate(

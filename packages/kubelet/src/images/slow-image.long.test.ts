@@ -6,10 +6,10 @@ import { realClock } from '@kubelab/component-base';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { serverSource } from './image-sources.ts';
 
-/** Engines write a big image to their disk first: longer than other answers may take. */
+/** Docker writes a large image to disk before sending it, which can take longer than the timeout for other responses. */
 const SILENT_MS = 15_000;
 
-test('an image whose first byte takes its time is fetched all the same', async (t) => {
+test('an image is fetched even if its first byte is slow to arrive', async (t) => {
   const now = Date.now();
   const ca = await createAuthority('ca', now);
   const names = { commonName: 'images-1', dnsNames: ['localhost'], usages: ['server', 'client'] as const };

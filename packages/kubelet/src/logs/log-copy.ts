@@ -83,7 +83,7 @@ const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d) /;
 const TIME_CHARS_MAX = 40;
 const NEWLINE = 0x0a;
 
-/** Converts the engine's lines (`<time> <text>`) to CRI's format, without those that were already copied. Pure. */
+/** Converts the engine's lines (`<time> <text>`) to CRI's format, without those that were already copied. */
 export function criLines(lines: Buffer, stream: string, after?: string): Buffer {
   const parts: Buffer[] = [];
   for (let start = 0; start < lines.length; ) {

@@ -63,7 +63,7 @@ export class LogFiles {
     const wanted = new Map(
       records.map((record) => [linkName(record), containerLogPath(this.#podDir, record)]),
     );
-    // A name has the container's id in it, so a link that is there is right.
+    // The name contains the container's id, so an existing link is already correct.
     const present = new Set(await readdir(containerDir));
     for (const [name, target] of wanted)
       if (!present.has(name)) await this.#attempt(name, () => symlink(target, join(containerDir, name)));
@@ -76,7 +76,7 @@ export class LogFiles {
       for (const record of records) await this.#attempt(record.name, () => this.#rotate(record));
   }
 
-  /** Trouble with one file must not leave the others without care. */
+  /** An error with one file must not prevent the others from being handled. */
   async #attempt(name: string, work: () => Promise<void>): Promise<void> {
     await work().catch((err: unknown) =>
       this.#options.log.warn('log file not kept', { name, err: errorMessage(err) }),
@@ -105,7 +105,7 @@ export class LogFiles {
 
   async #removeOldFolders(): Promise<void> {
     const { workers } = this.#options;
-    // The folders are read first, because a pod is known before it has one.
+    // The folders are listed first, because a pod is always known before its folder exists.
     const names = await readdir(this.#podDir).catch(() => []);
     if (!workers.knowsAllPods) return; // LOG-1
     const uids = new Set([
@@ -126,7 +126,7 @@ export class LogFiles {
     try {
       await runtime.reopenLog?.(record.id);
     } catch (error) {
-      // The runtime still writes to the old file, which gets its name back until the next pass.
+      // The runtime is still writing to the old file, so undo the rename and try again in the next pass.
       if ((await stat(path).catch(() => undefined)) === undefined) await rename(rotated, path);
       throw error;
     }

@@ -50,7 +50,7 @@ function pod(name: string, path?: string): PodObject {
 
 const time = (second: number) => `2026-01-01T00:00:0${second}.123456789Z`;
 
-test('the engine’s lines become CRI’s, long ones in pieces, each once', () => {
+test('Docker log lines are converted to the CRI format exactly once, and long ones are split', () => {
   const long = 'x'.repeat(16 * 1024);
   const lines = Buffer.from(`${time(1)} one\n${time(2)} ${long}${time(3)} rest\n${time(4)} \n`);
   assert.equal(
@@ -68,7 +68,7 @@ test('splits a long line that has only one timestamp, as a CRI runtime reports i
   );
 });
 
-test('who mounts the logs: the folder itself, above it and below it', () => {
+test('detects pods that mount the log folder, a parent or a subfolder', () => {
   const paths = [
     '/var/log',
     '/var/log/',
@@ -84,7 +84,7 @@ test('who mounts the logs: the folder itself, above it and below it', () => {
   );
 });
 
-test('logs are copied while somebody reads them, found by names, and go with their pod', async () => {
+test('logs are copied while a pod reads them, linked by name, and deleted with their pod', async () => {
   const podDir = join(folder, 'pods');
   const runtime = new (class extends HollowRuntime {
     override async logs(_id: string, _options: unknown, out: { readonly stdout: NodeJS.WritableStream }) {
@@ -127,7 +127,7 @@ function criFiles(name: string, known: Partial<LogFilesOptions['workers']>) {
   return { ...places, files, workers, logFolder, fill };
 }
 
-test('LOG-1 a kubelet that starts again removes no log before it knows its pods', async () => {
+test('LOG-1 a restarted kubelet removes no logs before it has listed its pods', async () => {
   const { files, podDir, workers, fill } = criFiles('restart', { knowsAllPods: false });
   await fill();
   await files.sync();
@@ -137,7 +137,7 @@ test('LOG-1 a kubelet that starts again removes no log before it knows its pods'
   assert.deepEqual(await readdir(podDir), []);
 });
 
-test('a link with long names is cut, and one that cannot be made stops no rotation', async () => {
+test('long link names are truncated, and a failed link does not stop rotation', async () => {
   const long = {
     ...record,
     id: 'c'.repeat(64),
@@ -155,7 +155,7 @@ test('a link with long names is cut, and one that cannot be made stops no rotati
   assert.match((await readdir(logFolder)).join(), /^0\.log\.\d/);
 });
 
-test('a full log is set aside, and only so many are kept', async () => {
+test('a full log is rotated, and only the configured number of files is kept', async () => {
   const path = join(folder, '0.log');
   for (const second of [1, 2, 3]) {
     await writeFile(path, String(second));

@@ -7,7 +7,7 @@ import { realClock, silentLogger } from '@kubelab/component-base';
 import type { Runtime } from '../runtime/types.ts';
 import { keepingLogs, type RemovedLogsOptions } from './removed-logs.ts';
 
-test('deletes the logs of the oldest pods when space runs out, also those from before a restart', async (t) => {
+test('deletes the logs of the oldest pods when space runs out, including logs from before a restart', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'removed-logs-'));
   t.after(() => rm(folder, { recursive: true }));
   // An empty PATH ensures that no program is run. Running one for each kept pod made deletions progressively slower.

@@ -17,7 +17,7 @@ export interface ManifestOptions {
   onPods(pods: readonly PodObject[]): void;
 }
 
-/** A changed file is read after it was not written for this time. */
+/** A changed file is read once it has not been written to for this long. */
 const SETTLE_MS = 100;
 const MANIFEST_BYTES_MAX = 4 * 1024 * 1024;
 const HTTP_TIMEOUT_MS = 10_000;
@@ -87,7 +87,7 @@ async function filesOf(path: string): Promise<string[]> {
       .map(({ name }) => join(path, name))
       .toSorted();
   } catch {
-    return []; // it may be made later
+    return []; // the folder may be created later
   }
 }
 

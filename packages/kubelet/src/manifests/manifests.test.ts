@@ -38,7 +38,7 @@ const origin = { source: 'file', nodeName: 'node-1', place: '/m/web.yaml' } as c
 const namesOf = async (bytes: Uint8Array) =>
   (await readManifest(bytes, origin)).map(({ metadata }) => metadata.name);
 
-test('a manifest is read as people save it: YAML or JSON, byte-order marks, CRLF, UTF-16, closing separators', async () => {
+test('manifests may be YAML or JSON, with byte-order marks, CRLF, UTF-16 or trailing separators', async () => {
   const utf16 = Buffer.from(`\uFEFF${MANIFEST}`, 'utf16le');
   const json = JSON.stringify({
     apiVersion: 'v1',
@@ -62,7 +62,7 @@ test('a manifest is read as people save it: YAML or JSON, byte-order marks, CRLF
   );
 });
 
-test('a manifest that makes no pod says why', async () => {
+test('an invalid manifest is reported with the reason', async () => {
   const cases: [string, RegExp][] = [
     ['', /empty/],
     [MANIFEST.replace('containers', 'containerz'), /containerz/],
@@ -76,7 +76,7 @@ test('a manifest that makes no pod says why', async () => {
 
 const settings = { 'file-check-frequency': 300, 'http-check-frequency': 300 };
 
-test('a static pod starts, changes and ends with its file, and its mirror comes back when it is deleted', async () => {
+test('a static pod starts, changes and stops with its file, and a deleted mirror pod is recreated', async () => {
   const file = join(folder, 'web.yaml');
   await writeFile(file, MANIFEST);
   kubelet = await startTestKubelet({ flags: { ...settings, 'pod-manifest-path': folder } });
@@ -115,7 +115,7 @@ test('a static pod starts, changes and ends with its file, and its mirror comes 
   });
 });
 
-test('static pods run while no API server answers; one comes by HTTP', async () => {
+test('static pods run while the API server is down, including one fetched over HTTP', async () => {
   const server = createServer((request, response) => {
     response.end(request.headers['x-key'] === 'k' ? MANIFEST : '');
   });

@@ -15,7 +15,7 @@ export interface MirrorPodsOptions {
 }
 
 const RETRY_MS = 2_000;
-/** `kubectl delete` waits for good if a pod of the same name is back before its watch has begun. */
+/** `kubectl delete` hangs if a pod with the same name is recreated before its watch has started. */
 const ABSENCE_MS = 1_000;
 
 /** Maintains one mirror pod in the API for each static pod: deleted ones are created again, and those without a static pod are deleted. */
@@ -100,7 +100,7 @@ export class MirrorPods {
   async #delete(key: string, { metadata: { name, namespace, uid } }: PodObject): Promise<void> {
     await this.#options.client
       .delete(Pod, { name, namespace }, { gracePeriodSeconds: 0, preconditions: { uid } })
-      .catch(ignoring('NotFound', 'Conflict')); // gone, or another pod by this name
+      .catch(ignoring('NotFound', 'Conflict')); // the pod is already deleted, or has been replaced
     this.#mirrors.delete(key);
   }
 

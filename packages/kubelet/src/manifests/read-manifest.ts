@@ -7,7 +7,7 @@ import type { PodObject } from '../core/types.ts';
 export interface ManifestOrigin {
   readonly source: 'file' | 'http';
   readonly nodeName: string;
-  /** Path or URL, because the same text in two places makes two pods. */
+  /** The path or URL. The same manifest in two places defines two pods. */
   readonly place: string;
 }
 

@@ -13,7 +13,7 @@ function node(name: string, ip: string, podCIDR: string): NodeObject {
   };
 }
 
-test('NET-1 routes are kept by their mark, rules in a table of our own; what is right is not touched', async () => {
+test("NET-1 only marked routes and the kubelet's own table are managed, and correct entries are left alone", async () => {
   const clock = new FakeClock();
   const commands: string[] = [];
   let reads = 0;
@@ -72,7 +72,7 @@ test('NET-1 routes are kept by their mark, rules in a table of our own; what is 
   await running;
 });
 
-test('the flows of a UDP host port are deleted when it leads to a new pod', async () => {
+test('the flows of a UDP host port are deleted when it is forwarded to a new pod', async () => {
   const clock = new FakeClock();
   const commands: string[] = [];
   const ports = ['UDP', 'TCP'].map((protocol) => ({ containerPort: 53, hostPort: 5353, protocol }));

@@ -38,7 +38,7 @@ export interface NodeNetworkOptions {
   readonly workers: Pick<PodWorkers, 'addresses'>;
   /** Runs a program with arguments and input, and returns its output. */
   readonly run?: typeof runCommand;
-  /** The kernel's routes as a text that changes when they do. */
+  /** The kernel's route table as text, for detecting changes. */
   readonly routeTable?: () => Promise<string>;
 }
 
@@ -51,7 +51,7 @@ export class NodeNetwork {
   readonly #options: NodeNetworkOptions;
   #appliedRules = '';
   #udpPorts: readonly HostPort[] = [];
-  /** The wanted routes and the kernel's, as they were after the last pass. */
+  /** The desired and the actual routes after the last pass. */
   #settledRoutes = '';
   readonly #isForwarding = new Set<IpFamily>();
   readonly #pause = new Pause();
@@ -81,7 +81,7 @@ export class NodeNetwork {
     const wanted = wantedRoutes(nodes, nodeName);
     const { routeTable = readRouteTable } = this.#options;
     const situation = async () => `${JSON.stringify(wanted)}\n${await routeTable()}`;
-    // Nodes change often, and their routes hardly ever: reading a file is much cheaper than starting a program.
+    // Nodes change often but routes rarely do, and reading a file is much cheaper than running a program.
     if (this.#settledRoutes !== (await situation())) {
       await this.#applyRoutes(wanted, families);
       this.#settledRoutes = await situation();
@@ -157,7 +157,7 @@ async function readRouteTable(): Promise<string> {
   const [ipv4 = '', ipv6 = ''] = await Promise.all(
     ['/proc/net/route', '/proc/net/ipv6_route'].map((file) => readFile(file, 'utf8').catch(() => '')),
   );
-  // The other columns of IPv6 routes count their use.
+  // The other columns of IPv6 routes are usage counters.
   const routes = ipv6
     .split('\n')
     .map((line) => line.split(/\s+/).filter((_, i) => i === 0 || i === 1 || i === 4 || i === 9));

@@ -1,6 +1,6 @@
 /**
  * The kubelet evicts a running pod (reason `Evicted`) for two kinds of causes:
- * - The node is short of memory, disk, inodes or process ids. `core/eviction.ts` chooses the pod and words the message.
+ * - The node is short of memory, disk, inodes or process ids. `core/eviction.ts` chooses the pod and builds the message.
  * - The pod has written more than its own limits allow: `core/eviction-for-storage.ts`.
  * A new pod that is refused during such a shortage has the same reason: `pods/admit-pod.ts`.
  * The causes in other processes, such as taints and preemption, are listed in `core/why/eviction.ts` of `inspect`.
@@ -37,7 +37,7 @@ export interface EvictionManagerOptions extends KubeletContext {
 const MEASURE_MS = 10_000;
 /** Upstream's grace period for a pod that is evicted because of a hard threshold. */
 const HARD_GRACE_SECONDS = 1;
-/** Longest time to wait for the end of a pod before the next one is evicted. */
+/** The maximum time to wait for a pod to terminate before evicting the next one. */
 const CLEAN_UP_MS_MAX = 30_000;
 
 /**

@@ -17,7 +17,7 @@ export interface GarbageCollectorOptions extends KubeletContext {
 
 const COLLECT_MS = 60_000;
 
-/** Removes unused images and old ended containers. */
+/** Removes unused images and old exited containers. */
 export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
   readonly #policy: ImageGcPolicy;
@@ -53,7 +53,7 @@ export class GarbageCollector {
     });
   }
 
-  /** To be called when the disk is nearly full: removes any unused image, whatever its age. */
+  /** Removes all unused images, regardless of their age. Called when the disk is nearly full. */
   async reclaim(): Promise<void> {
     await this.#removeImages(
       { available: 0, capacity: 1 },

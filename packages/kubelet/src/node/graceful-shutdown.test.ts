@@ -9,7 +9,7 @@ function pod(name: string, priority: number, terminationGracePeriodSeconds = 30)
   return { metadata, spec: { priority, terminationGracePeriodSeconds, containers: [{ name: 'c' }] } };
 }
 
-test('critical pods end last, and nobody gets more time than there is', async () => {
+test('critical pods terminate last, and no pod gets more than the remaining time', async () => {
   let alive = [pod('critical', 2_000_001_000), pod('web', 0), pod('quick', 0, 1)];
   const ended: string[] = [];
   const end = ({ metadata: { name } }: PodObject, graceSeconds: number) => {

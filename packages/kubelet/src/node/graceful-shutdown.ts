@@ -1,4 +1,4 @@
-/** Ends the pods when the node shuts down, in upstream's order: first ordinary ones, then critical ones in the remaining time. */
+/** Terminates the pods when the node shuts down, in upstream's order: regular pods first, then critical ones in the remaining time. */
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import { isCritical } from '../core/eviction.ts';
@@ -23,7 +23,7 @@ export interface ShutdownPeriods {
 export interface GracefulShutdownOptions {
   readonly clock: Clock;
   readonly log: Logger;
-  /** Pods that have not ended. */
+  /** Pods that have not terminated. */
   pods(): readonly PodObject[];
   /** Ends a pod with this grace period. */
   end(pod: PodObject, graceSeconds: number): void;
@@ -32,10 +32,10 @@ export interface GracefulShutdownOptions {
 const POLL_MS = 100;
 const GRACE_SECONDS_DEFAULT = 30;
 
-/** Time that a node waits for its pods' last statuses to be written before it ends. */
+/** How long the node waits for its pods' final statuses to be written before it shuts down. */
 const STATUS_MS = 2000;
 
-/** Without `--shutdown-grace-period`, pods only end if the node shuts down, and not with their kubelet alone. */
+/** Without `--shutdown-grace-period`, pods are only terminated when the node shuts down, not when just the kubelet stops. */
 export function shutdownPeriods(flags: KubeletFlags, isNodeShutdown: boolean): ShutdownPeriods {
   const totalMs = flags['shutdown-grace-period'];
   if (totalMs === 0 && isNodeShutdown) return { totalMs: 15_000, criticalMs: 5_000 };
@@ -53,7 +53,7 @@ export async function shutDown(deps: ShutdownDeps, periods: ShutdownPeriods): Pr
   const before = workers.admitted();
   const end = (pod: PodObject, graceSeconds: number) => workers.evict(pod, TERMINATED, graceSeconds);
   await endPods({ clock, log, pods: () => workers.admitted(), end }, periods);
-  // Only now, because controllers would evict the pods first if the Node were not Ready at once.
+  // This comes last, because controllers would start evicting the pods if the Node became NotReady earlier.
   reporter.update({ isShuttingDown: true });
   // Without an API server, for example because it was one of the static pods, the statuses cannot be written.
   const written = Promise.all(before.map(({ metadata }) => statuses.flush(metadata.uid)));

@@ -20,14 +20,14 @@ import type { Machine } from './system-info.ts';
 
 type Quantities = Readonly<Record<string, string>>;
 
-/** What follows from the flags, the machine and the runtime together. It does not change while the kubelet runs. */
+/** Values derived from the flags, the machine and the runtime. They do not change while the kubelet runs. */
 export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDns'> {
   readonly hostIp: string;
   /** All addresses of the node, `hostIp` first. */
   readonly hostIps: readonly string[];
-  /** As the Node shows them. */
+  /** The quantities as they appear in the Node's status. */
   readonly quantities: { readonly capacity: Quantities; readonly allocatable: Quantities };
-  /** What pods may request, by resource name: cpu in thousandths, others in whole units. */
+  /** The allocatable amount of each resource: CPU in millicores, others in whole units. */
   readonly allocatable: Readonly<Record<string, number>>;
   /** The whole node, including what is reserved. */
   readonly size: NodeSize;
@@ -42,13 +42,13 @@ export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDn
   readonly ownPaths: readonly string[];
   /** Whether the node has a mount namespace of its own, in which it may mount volumes and open devices. */
   readonly hasOwnMounts: boolean;
-  /** Undefined where pods have no cgroups. */
+  /** Undefined if pods have no cgroups. */
   readonly cgroupRoot: string | undefined;
-  /** Undefined where no plugins and drivers are served. */
+  /** Undefined if the node does not support plugins and drivers. */
   readonly pluginDir: string | undefined;
 }
 
-/** A hollow node shares its machine with others, and leaves it alone. */
+/** A hollow node shares its machine with other nodes, and must not change it. */
 const HOLLOW = { thresholds: [], hasOwnMounts: false, cgroupRoot: undefined, pluginDir: undefined };
 
 /** Throws if a flag has a wrong value. */
@@ -93,7 +93,7 @@ export function nodeFacts(
   };
 }
 
-/** Replaces the amounts that follow from the flags for reserved resources. */
+/** Recomputes the amounts that depend on the flags for reserved resources. */
 export function withResources(facts: NodeFacts, allocatable: Quantities, unreserved: Quantities): NodeFacts {
   const quantities = { ...facts.quantities, allocatable };
   return { ...facts, quantities, allocatable: resourceAmounts(allocatable), unreserved: sizeOf(unreserved) };
@@ -112,7 +112,7 @@ export function evictionThresholds(flags: KubeletFlags): Threshold[] {
   ];
 }
 
-/** What is reserved for Kubernetes and for the system. A list of CPUs replaces their number. */
+/** The resources reserved for Kubernetes and the system. An explicit list of CPUs overrides the reserved CPU count. */
 function reservedAmounts(flags: KubeletFlags, cpus: CpuSet | undefined): Record<string, number>[] {
   const reserved = (['kube-reserved', 'system-reserved'] as const).map((name) =>
     parseReserved(name, flags[name]),

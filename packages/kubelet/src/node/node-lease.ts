@@ -7,14 +7,14 @@ import type { NodeReporter } from './node-reporter.ts';
 const LEASE_NAMESPACE = 'kube-node-lease';
 /** The lease is renewed after a quarter of its duration, as in upstream. */
 const RENEW_SHARE = 0.25;
-/** The longest time limit for a renewal on a slow machine. */
+/** The longest timeout for a renewal on a slow machine. */
 const TIMEOUT_MS_MAX = 10_000;
 /**
- * The time limit is this many times the duration of recent slow renewals. On a busy machine, an aborted renewal would only have to be
+ * The timeout is this many times the duration of recent slow renewals. On a busy machine, an aborted renewal would only have to be
  * repeated.
  */
 const TIMEOUT_FACTOR = 4;
-/** The share of the previous slowest duration that still counts at the next renewal. */
+/** The decay factor for the slowest recent duration, applied at each renewal. */
 const MEMORY_SHARE = 0.8;
 
 export interface NodeLeaseOptions {
@@ -34,7 +34,7 @@ export interface NodeLeaseOptions {
 export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSignal): Promise<void> {
   const { clock, log } = options;
   const intervalMs = options.flags['node-lease-duration-seconds'] * 1000 * RENEW_SHARE;
-  // The time limit is short at first, so that another server can be tried if one hangs. If all are slow, it becomes longer.
+  // The timeout is short at first, so that another server can be tried if one hangs. If all are slow, it becomes longer.
   let timeoutMs = intervalMs;
   let slowMs = 0;
   let lease: Lease | undefined;

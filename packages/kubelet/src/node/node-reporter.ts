@@ -38,16 +38,13 @@ type Addition = Pick<NodeStatusInput, 'devices' | 'volumesInUse'>;
 
 /** An unchanged status is written at this interval, for clients that use its heartbeats. */
 const HEARTBEAT_MS = 5 * 60_000;
-/**
- * If the node was Ready when its kubelet restarted, it keeps that condition for this time while the engine is contacted, so that pods need
- * not be moved.
- */
+/** After a kubelet restart, a Ready node stays Ready for this long while the runtime is contacted, so that its pods are not moved. */
 const RUNTIME_WAIT_MS = 5_000;
 const PLUGIN_POLL_MS = 1_000;
 const RETRY_MS_MIN = 200;
 const RETRY_MS_MAX = 7_000;
 
-/** Registers the node and updates its status: at once after a change, otherwise rarely. */
+/** Registers the node and updates its status: immediately after a change, otherwise rarely. */
 export class NodeReporter {
   readonly #context: KubeletContext;
   readonly #taints: readonly Taint[];
@@ -84,13 +81,13 @@ export class NodeReporter {
   }
 
   /**
-   * To be called when others have changed the Node. If it is no longer Ready there because the kubelet was silent for a while, the status
-   * is written again. Extended resources that others have added become allocatable.
+   * Handles a change to the Node by someone else. If the Node was marked NotReady because of missed heartbeats, the status is written
+   * again. Extended resources that others have added become allocatable.
    */
   observe(node: NodeObject): void {
     if (this.#node === undefined) return;
     if (node.metadata.uid !== this.#node.metadata.uid) {
-      // The Node was deleted and created anew, without a status.
+      // The Node was deleted and recreated without a status.
       this.#node = node;
       this.report();
       return;
@@ -142,7 +139,7 @@ export class NodeReporter {
         await this.#reportOnce();
       } catch (err) {
         log.warn('node status not written', { err: errorMessage(err) });
-        // A node that was deleted on purpose stays away until its kubelet is restarted, or until its Node is created by someone else.
+        // A deliberately deleted Node is not registered again until the kubelet restarts or someone else creates it.
         if (isStatus(err, 'NotFound')) {
           await this.#pause.take(clock, updateMs, signal);
           continue;
@@ -152,7 +149,7 @@ export class NodeReporter {
         if (!signal.aborted) await this.register(signal).catch(() => undefined);
         continue;
       }
-      // No event announces a new CNI plugin.
+      // There is no event when a CNI plugin is installed.
       const awaitsPlugin = lacksCniPlugin(this.#node?.status?.conditions);
       await this.#pause.take(clock, awaitsPlugin ? Math.min(updateMs, PLUGIN_POLL_MS) : updateMs, signal);
     }
@@ -264,7 +261,7 @@ export function parseTaints(texts: readonly string[]): Taint[] {
   });
 }
 
-/** Addresses are merged by their type, which would make one of a node's two InternalIPs: the list is replaced as a whole. */
+/** A patch merges addresses by type, which would collapse a node's two InternalIPs into one. So the whole list is replaced. */
 function wholeAddresses(addresses: NodeStatus['addresses'] = []): object {
   const types = new Set(addresses.map(({ type }) => type));
   return types.size === addresses.length ? {} : { addresses: [...addresses, { $patch: 'replace' }] };

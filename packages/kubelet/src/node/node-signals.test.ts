@@ -12,7 +12,7 @@ const MI = 2 ** 20;
 const KUBELET = 7;
 const CONTAINER = 8;
 
-/** A cgroup that has worked for `seconds` and uses `mi` MiB, beside 50 MiB of caches that can be freed. */
+/** A cgroup that has used `seconds` of CPU time and `mi` MiB of memory, plus 50 MiB of reclaimable cache. */
 const v2 = (path: string, mi: number, seconds: number): Files => ({
   [`sys/fs/cgroup${path}/memory.current`]: `${(mi + 50) * MI}\n`,
   [`sys/fs/cgroup${path}/memory.stat`]: `inactive_file ${50 * MI}\n`,
@@ -103,7 +103,7 @@ for (const [name, files] of Object.entries(MACHINES)) {
   });
 }
 
-test("a node whose cgroup cannot be seen has no figure for memory, and not the machine's or a neighbour's", async (t) => {
+test("a node whose cgroup is not visible reports no memory usage, rather than the machine's or another node's", async (t) => {
   const root = await machine(t, { ...inV1('/docker/abc', '/docker/abcd', '/'), ...v1('', 6000, 500) });
   assert.equal((await signalsOf(root))['memory.available'], undefined);
 });

@@ -6,7 +6,7 @@ export interface NodeSignalsOptions {
   readonly rootDir: string;
   /** The declared memory of the node, whose cgroup may have less than the machine. */
   readonly memoryBytes: number;
-  /** The counters of the node's own cgroup, which `kubectl top node` shows too. Other programs of the machine are not in them. */
+  /** The counters of the node's own cgroup, as shown by `kubectl top node`. They exclude other programs on the machine. */
   nodeStats(): Promise<ContainerStats | undefined>;
   /** The path with the runtime's images; undefined if they are on the same disk as volumes. */
   imagePath(): Promise<string | undefined>;
@@ -52,7 +52,7 @@ async function memorySignal(options: NodeSignalsOptions): Promise<Measurement | 
   return stats && { available: capacity - stats.workingSetBytes, capacity };
 }
 
-/** A node declares no number of processes. It can start as many as the kernel has ids left, so both figures are the machine's. */
+/** A node has no PID limit of its own, so both figures are those of the machine. */
 async function processSignal(): Promise<Measurement | undefined> {
   const [load, max] = await Promise.all([read('/proc/loadavg'), read('/proc/sys/kernel/pid_max')]);
   const running = Number(/ \d+\/(\d+) /.exec(load ?? '')?.[1]);
@@ -65,6 +65,6 @@ async function processSignal(): Promise<Measurement | undefined> {
 async function read(path: string): Promise<string | undefined> {
   return readFile(path, 'utf8').then(
     (text) => text.trim(),
-    () => undefined, // this kernel does not show it
+    () => undefined, // this kernel does not provide the file
   );
 }

@@ -35,7 +35,7 @@ function startLease() {
   return { clock, client, lease, end };
 }
 
-test('the lease is made, owned by its Node, and renewed every quarter of its duration', async () => {
+test('the lease is created, owned by its Node, and renewed every quarter of its duration', async () => {
   const { clock, client, lease, end } = startLease();
   await clock.advance(10);
   assert.equal(lease()?.metadata.namespace, 'kube-node-lease');
@@ -47,7 +47,7 @@ test('the lease is made, owned by its Node, and renewed every quarter of its dur
   await end();
 });
 
-test('a lease that somebody else changed or removed is taken up again', async () => {
+test('a lease that was changed or deleted by someone else is reacquired', async () => {
   const { clock, client, lease, end } = startLease();
   await clock.advance(1_500);
   client.mutate(Lease, 'kube-node-lease/node-1', (object) => {
@@ -62,22 +62,22 @@ test('a lease that somebody else changed or removed is taken up again', async ()
   await end();
 });
 
-test('a server that hangs costs one interval, not the lease', async () => {
+test('a hanging server delays one renewal, but the lease is not lost', async () => {
   const { clock, client, lease, end } = startLease();
   await clock.advance(500);
   let hangs = true;
   client.intercept(async ({ verb }) => {
     if (verb !== 'update' || !hangs) return undefined;
     hangs = false;
-    await clock.sleep(1_000); // the time limit of a call
+    await clock.sleep(1_000); // the timeout of a call
     return new Error('timed out');
   });
-  await clock.advance(2_000); // it hung from 1 s to 2 s, and the next attempt followed at once
+  await clock.advance(2_000); // it hung from 1 s to 2 s, and the next attempt followed immediately
   assert.equal(lease()?.spec.renewTime, '2026-01-01T00:00:02.000000Z');
   await end();
 });
 
-test('where answers come slowly, the next renewal is given time for them', async () => {
+test('the renewal timeout grows when responses are slow', async () => {
   const { clock, client, lease, end } = startLease();
   await clock.advance(500);
   const given: (number | undefined)[] = [];
@@ -96,7 +96,7 @@ test('where answers come slowly, the next renewal is given time for them', async
   await end();
 });
 
-test('the pod CIDR survives on disk, whole, and only a CIDR is taken', async (context) => {
+test('the pod CIDR is stored atomically, and only valid CIDRs are accepted', async (context) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelet-cidr-'));
   context.after(() => rm(folder, { recursive: true, force: true }));
   const path = join(folder, 'deep', 'pod-cidr');
@@ -110,7 +110,7 @@ test('the pod CIDR survives on disk, whole, and only a CIDR is taken', async (co
   assert.equal(new PodCidrFile(path).cidr, '10.244.1.0/24');
 });
 
-test('the machine tells its system in Go’s words', async () => {
+test('system information uses Go’s names', async () => {
   const system = await systemInfo();
   assert.equal(system.os, 'linux');
   assert.notEqual(system.arch, 'x64');

@@ -21,7 +21,7 @@ const partly = pod('partly', {
 });
 
 for (const version of [1, 2]) {
-  test(`pods have cgroups below those of their QoS classes, by cgroup v${version}`, async (t) => {
+  test(`pod cgroups are nested under their QoS class with cgroup v${version}`, async (t) => {
     const mount = await mkdtemp(join(tmpdir(), 'cgroups-'));
     t.after(() => rm(mount, { recursive: true }));
     if (version === 2) await writeFile(join(mount, 'cgroup.controllers'), 'cpu memory');

@@ -23,15 +23,15 @@ export interface PodCgroupsOptions {
   readonly size: NodeSize;
   /** What all pods may use together: the node's size without what is reserved for its own processes. */
   readonly allocatable: NodeSize;
-  /** All pods of the node that have not ended. */
+  /** All pods of the node that have not terminated. */
   readonly pods: () => readonly PodObject[];
-  /** Where the kernel shows cgroups. */
+  /** The mount point of the cgroup file system. */
   readonly mount?: string;
 }
 
 const POD_UID = /^pod(.+)$/;
 
-/** Undefined where pods have no cgroups. */
+/** Returns undefined if pods have no cgroups. */
 export function podCgroups({ facts, log, workers }: KubeletContext): PodCgroups | undefined {
   const { cgroupRoot: root, size, unreserved: allocatable } = facts;
   if (root === undefined) return undefined;
@@ -46,7 +46,7 @@ export class PodCgroups {
   readonly #isUnified: boolean;
   /** The weight of the burstable class when the classes were last written. */
   #burstableShares: number | undefined;
-  /** The cgroups that hand controllers down by now. */
+  /** The cgroups that already delegate controllers to their children. */
   readonly #delegating = new Set<string>();
 
   constructor(options: PodCgroupsOptions) {
@@ -56,7 +56,7 @@ export class PodCgroups {
     this.#isUnified = existsSync(join(this.#mount, 'cgroup.controllers'));
   }
 
-  /** Holds all pods together to what is not reserved. False where the node does not allow it. */
+  /** Limits all pods together to the allocatable resources. Returns false if the node does not permit that. */
   async enforceAllocatable(): Promise<boolean> {
     const { allocatable, size, log } = this.#options;
     const memoryBytes = allocatable.memoryBytes < size.memoryBytes ? allocatable.memoryBytes : undefined;
@@ -70,7 +70,7 @@ export class PodCgroups {
     }
   }
 
-  /** Makes the parent for the pod's containers. Undefined where the node allows none. */
+  /** Creates the parent cgroup for the pod's containers. Returns undefined if the node does not permit that. */
   async prepare(pod: PodObject): Promise<string | undefined> {
     const cgroup = `${this.#parent}${qosFolder(pod)}/pod${pod.metadata.uid}`;
     try {
@@ -135,7 +135,7 @@ export class PodCgroups {
   /** Pods that have a cgroup. */
   async podUids(): Promise<readonly string[]> {
     const folders = Object.values(QOS_FOLDERS).map((folder) => this.#folder(this.#parent + folder));
-    const names = await Promise.all(folders.map((folder) => readdir(folder).catch(() => []))); // none so far
+    const names = await Promise.all(folders.map((folder) => readdir(folder).catch(() => []))); // no pod cgroups exist yet
     return names.flat().flatMap((name) => POD_UID.exec(name)?.[1] ?? []);
   }
 
@@ -162,14 +162,14 @@ export class PodCgroups {
     for (const [folder, own] of Map.groupBy(files, ([file]) => dirname(file))) {
       const isNew = (await mkdir(join(this.#mount, folder), { recursive: true })) !== undefined;
       for (const [file, value] of own) {
-        // A lower limit may have to wait until memory is freed. A new cgroup has none, and so is spared the cost of a thread.
+        // Lowering a limit can block until memory is freed. A new cgroup uses no memory, so it is written synchronously.
         if (isNew) writeFileSync(join(this.#mount, file), value);
         else await writeFile(join(this.#mount, file), value);
       }
     }
   }
 
-  /** Version 2: a cgroup has the files of a controller only if its parent hands that down. */
+  /** In cgroup v2, a controller's files only exist if the parent cgroup delegates that controller. */
   async #delegate(cgroup: string): Promise<void> {
     if (this.#delegating.has(dirname(cgroup))) return;
     await mkdir(join(this.#mount, dirname(cgroup)), { recursive: true });

@@ -36,6 +36,6 @@ function areNetworks(text: string): boolean {
 }
 
 function readCidr(path: string): string | undefined {
-  const text = attempt(() => readFileSync(path, 'utf8').trim()); // there is none at the first start
+  const text = attempt(() => readFileSync(path, 'utf8').trim()); // the file does not exist on the first start
   return text !== undefined && areNetworks(text) ? text : undefined;
 }

@@ -1,4 +1,4 @@
-/** Measures what one pod uses of the node, to decide about its eviction. */
+/** Measures a pod's resource usage for eviction decisions. */
 import type { PodUsage } from '../core/eviction.ts';
 import type { LocalUsage } from '../core/eviction-for-storage.ts';
 import type { PodObject } from '../core/types.ts';

@@ -16,7 +16,7 @@ export interface Machine {
   readonly capacity: Readonly<Record<string, string>>;
   /** The node's own resolv.conf. */
   readonly nodeDns: DnsConfig | undefined;
-  /** The lowest OOM score that the node may give. */
+  /** The lowest OOM score that the node may assign. */
   readonly oomScoreMin: number;
 }
 

@@ -14,40 +14,40 @@ export interface PartContext extends KubeletContext {
   readonly tokens: TokenManager;
   /** The folder for sockets and state files. */
   readonly folder: string;
-  /** The parts that were created before this one; from `start` on, all of them. */
+  /** The parts that were created before this one. Contains all parts once `start` is called. */
   readonly parts: readonly OptionalPart[];
 }
 
-/** The places at which an optional part can take part in the kubelet's work. */
+/** The hooks with which an optional part extends the kubelet. */
 export interface OptionalPart {
   /** Called before the first pod is admitted. */
   start?(signal: AbortSignal): Promise<void>;
-  /** Work that goes on until the signal is aborted. */
+  /** Background work that runs until the signal is aborted. */
   run?(signal: AbortSignal): Promise<void>;
   /** Called with each change of the node's own Node. */
   onNode?(node: NodeObject): Promise<void>;
-  /** The drivers that register with this part, and the type that they give themselves. */
+  /** The drivers that register with this part, and their plugin type. */
   readonly drivers?: readonly [type: string, drivers: PluginSet<RegisteredPlugin>];
   readonly volumes?: DriverVolumes;
-  /** The node's CPUs that containers could have for themselves, and those that one has. */
+  /** The node's CPUs that can be assigned exclusively, and those assigned to a given container. */
   readonly assignableCpus?: readonly number[];
   cpusOf?(podUid: string, container: string): readonly number[];
 
-  // The life of a pod, in order.
-  /** Resources that this part hands out one by one, so that admission need not count them. */
+  // The pod lifecycle hooks, in order.
+  /** Resources that this part allocates individually, so that admission does not need to count them. */
   servedResources?(): readonly string[];
-  /** Assigns the pod what it needs, or returns why the node refuses it. */
+  /** Allocates what the pod needs, or returns why the pod is rejected. */
   admit?(pod: PodObject): Promise<Refusal | undefined>;
-  /** Makes the devices of the pod's ResourceClaims ready. No container starts while it throws. */
+  /** Prepares the devices of the pod's ResourceClaims. No container starts until this succeeds. */
   prepareClaims?(pod: PodObject): Promise<void>;
   /** What a container that is about to start gets from this part. */
   grant?(pod: PodObject, container: ContainerSpec): Grant | Promise<Grant>;
   completeStatus?(status: PodStatus, pod: PodObject): PodStatus;
-  /** Why a running pod cannot get other resources; undefined if it can. */
+  /** Why a running pod cannot be resized, or undefined if it can. */
   resizeProblem?(pod: PodObject): string | undefined;
-  /** Called when the pod has ended, and again when it is deleted. */
+  /** Called when the pod has terminated, and again when it is deleted. */
   release?(podUid: string): Promise<void>;
-  /** Pods that hold something, so that those which were deleted while no kubelet ran are released too. */
+  /** The pods that hold resources, so that pods deleted while the kubelet was down are released too. */
   podUids?(): Promise<Iterable<string>>;
 }
 
@@ -59,7 +59,7 @@ export interface Grant {
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-/** The refusal of a pod whose devices, CPUs or memory could not be assigned. */
+/** The rejection for a pod whose devices, CPUs or memory could not be allocated. */
 export function allocationRefusal(error: unknown): Refusal {
   const message = `Allocate failed due to ${errorMessage(error)}, which is unexpected`;
   return { reason: 'UnexpectedAdmissionError', message };

@@ -1,6 +1,6 @@
 /**
- * The optional parts of the kubelet, in the order in which they admit a pod. A part is only loaded if the node needs it.
- * `docker-api` has no line here: it is a program of its own, which runs as long as `kubelab docker` does.
+ * The kubelet's optional parts, in admission order. A part is only loaded if the node needs it. `docker-api` is not listed, because it is a
+ * separate program that runs for as long as `kubelab docker` does.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
   (needs) => needs.memory && import('./memory-manager/part.ts'),
 ];
 
-/** Adds the parts to `parts`. Throws if the flags of a part are wrong, or the state that an earlier kubelet has left does not fit them. */
+/** Adds the parts to `parts`. Throws if a part's flags are invalid or do not match its saved state. */
 export async function loadOptionalParts(
   given: Omit<PartContext, 'folder' | 'parts'>,
   parts: OptionalPart[] = [],
@@ -32,7 +32,7 @@ export async function loadOptionalParts(
   return parts;
 }
 
-/** A manager is needed if one of its flags is set, or if it has left a state, which it then checks. */
+/** A manager is needed if one of its flags is set, or if it has a state file to check. */
 function needsOf({ facts, flags, folder }: PartContext): Needs {
   const isSet = (prefix: string) =>
     Object.entries<KubeletFlagSpec>(kubeletFlags).some(

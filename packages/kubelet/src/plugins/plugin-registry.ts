@@ -13,7 +13,7 @@ export interface PluginRegistryOptions {
   readonly folder: string;
   readonly clock: Clock;
   readonly log: Logger;
-  /** By the type that plugins give themselves: `CSIPlugin`, `DRAPlugin`. */
+  /** Keyed by plugin type: `CSIPlugin`, `DRAPlugin`. */
   readonly types: ReadonlyMap<string, PluginSet<RegisteredPlugin>>;
 }
 
@@ -68,7 +68,7 @@ export class PluginRegistry {
   async start(signal: AbortSignal): Promise<void> {
     const { folder, log } = this.#options;
     await mkdir(folder, { recursive: true, mode: 0o750 });
-    // Drivers' manifests mount the folder of their own sockets, and expect it on each node.
+    // Driver manifests mount the folder for their sockets, and expect it to exist on every node.
     await mkdir(join(dirname(folder), 'plugins'), { recursive: true, mode: 0o750 });
     try {
       watch(folder, { signal, persistent: false }, () => this.#scanSoon(GATHER_MS)).on(

@@ -4,7 +4,7 @@ export interface RegisteredPlugin {
 }
 
 export interface PluginSetOptions<T extends RegisteredPlugin> {
-  /** Throws when the plugin cannot be used: it then learns that it is not registered. */
+  /** Throws if the plugin cannot be used. The plugin is then told that its registration failed. */
   connect(name: string, socket: string, versions: readonly string[]): Promise<T>;
   /** Called when plugins were added or removed. Throws if that could not be reported. */
   onChange?(plugins: readonly T[]): Promise<void>;
@@ -24,7 +24,7 @@ export class PluginSet<T extends RegisteredPlugin> {
     return [...this.#plugins.values()];
   }
 
-  /** The newest of this name. */
+  /** The most recently registered plugin with this name. */
   get(name: string): T | undefined {
     return [...this.#plugins.values()].findLast((plugin) => plugin.name === name);
   }

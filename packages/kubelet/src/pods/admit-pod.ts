@@ -1,4 +1,4 @@
-/** Every reason for which the node refuses a pod that was bound to it, in the order in which they are checked. */
+/** The reasons for which the kubelet rejects a pod, in the order in which they are checked. */
 import { podQosClass } from '@kubelab/api';
 import { admit, groupsPolicyRefusal, type Refusal } from '../core/admission.ts';
 import { pressureRefusal } from '../core/eviction.ts';
@@ -6,7 +6,7 @@ import { sysctlRefusal } from '../core/sysctls.ts';
 import type { PodObject } from '../core/types.ts';
 import type { PodDeps } from './deps.ts';
 
-/** The checks that need no waiting, so that two pods cannot both be given the last of a resource. */
+/** These checks are synchronous, so that two pods cannot both get the last unit of a resource. */
 export function nodeRefusal(deps: PodDeps, pod: PodObject): Refusal | undefined {
   const { facts, nodes, parts, reporter, runtime, workers } = deps;
   if (workers.isClosed)
@@ -25,7 +25,7 @@ export function nodeRefusal(deps: PodDeps, pod: PodObject): Refusal | undefined 
   );
 }
 
-/** Has the optional parts give the pod its devices, CPUs and NUMA nodes. */
+/** Asks the optional parts to allocate the pod's devices, CPUs and NUMA nodes. */
 export async function partRefusal({ parts }: PodDeps, pod: PodObject): Promise<Refusal | undefined> {
   for (const part of parts) {
     const refusal = await part.admit?.(pod);

@@ -31,7 +31,7 @@ export interface Worker {
   readonly waker: Waker;
 }
 
-/** Carries out a plan and reports the status. Returns true if something has changed, so that the next plan should be made at once. */
+/** Carries out a plan and reports the status. Returns true if something has changed, so that the next plan should be made immediately. */
 export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime): Promise<boolean> {
   const { deps, view, waker } = worker;
   if (plan.kill.length > 0) {
@@ -117,7 +117,7 @@ export async function restartAll(
   waker.retryAfter(WHOLE_POD, RESTART_ALL_PAUSE_MS);
 }
 
-/** As upstream, only pods on the host's network start before the CNI plugin is ready. The plugin itself runs in such a pod. */
+/** As in upstream, only host-network pods start before the CNI plugin is ready. The plugin itself runs in such a pod. */
 async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Promise<boolean> {
   if (plan.newSandbox === undefined || view.pod.spec.hostNetwork === true) return false;
   const problem = await deps.runtime.networkProblem?.();
@@ -144,7 +144,7 @@ async function sandboxFor(
   return traced(deps.clock, 'sandbox', undefined, () => runSandbox(deps, view.pod, before, settings));
 }
 
-/** The engine's name of the runtime in the pod's RuntimeClass. */
+/** The runtime handler of the pod's RuntimeClass. */
 async function handlerOf({ objects }: PodDeps, pod: PodObject): Promise<string | undefined> {
   const { runtimeClassName } = pod.spec;
   if (runtimeClassName === undefined || runtimeClassName === '') return undefined;
@@ -245,7 +245,7 @@ async function tryStart(
     const record = await traced(deps.clock, 'container', name, () =>
       deps.starts.run(() => startContainer(deps, input), true),
     );
-    // A hook has no time limit, but a pod that is to be deleted does not wait for it.
+    // A hook has no timeout, but a pod that is to be deleted does not wait for it.
     const hook = postStart(deps, input, record);
     hook.catch(() => undefined); // the error was reported by the race, or does not matter any more
     await Promise.race([hook, view.ending]);

@@ -23,18 +23,18 @@ export interface PodManagerDeps extends KubeletContext {
   readonly parts: readonly OptionalPart[];
   readonly images: ImageManager;
   readonly volumes: VolumeManager;
-  /** Undefined where the kubelet has no cgroup below which it may make others. */
+  /** Undefined if the kubelet has no cgroup in which it may create others. */
   readonly cgroups: PodCgroups | undefined;
   readonly prober: Prober;
   readonly mirrors: MirrorPods;
   readonly statuses: StatusWriter;
 }
 
-/** The same, with what only the workers of pods share. */
+/** Adds the dependencies that only pod workers share. */
 export interface PodDeps extends PodManagerDeps {
   /** The back-off of crash loops, keyed by `uid/container`. */
   readonly backoff: Backoff;
-  /** Limits the number of concurrent starts, because they need CPU, and many pods at once must leave enough for the node itself. */
+  /** Limits concurrent container starts, so that a burst of pods leaves enough CPU for the node itself. */
   readonly starts: Semaphore;
   readonly serviceEnv: (pod: PodObject) => Map<string, string>;
 }

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { askGrpcHealth, frame } from './grpc-health.ts';
 
-test('a gRPC server is asked for its health by name', async (context) => {
+test('a gRPC probe checks the health of the named service', async (context) => {
   const server = createServer();
   server.on('stream', (stream) => {
     const pieces: Buffer[] = [];

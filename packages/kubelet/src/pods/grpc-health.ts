@@ -25,7 +25,7 @@ export function askGrpcHealth(
     const fail = (output: string) => finish({ ok: false, output });
     const within = `within ${timeoutMs / 1000}s`;
     const deadline = 'context deadline exceeded';
-    // Upstream's client tries to connect until the time is over, whatever the reason.
+    // Upstream's client keeps trying to connect until the timeout, regardless of the error.
     const noConnection = () =>
       fail(`timeout: failed to connect service "${hostPort(host, port)}" ${within}: ${deadline}`);
     let isConnected = false;
@@ -48,7 +48,7 @@ export function askGrpcHealth(
     const readCode = (headers: { readonly [name: string]: unknown }) => {
       const { 'grpc-status': status, 'grpc-message': text } = headers;
       if (typeof status === 'string') code = status;
-      // gRPC encodes messages as in URLs, and some servers do not.
+      // gRPC percent-encodes status messages, but some servers do not.
       if (typeof text === 'string') message = percentDecoded(text);
     };
     stream.on('response', readCode);

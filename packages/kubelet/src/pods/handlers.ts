@@ -14,7 +14,7 @@ export interface HandlerTarget {
   readonly clock: Clock;
   readonly containerId: string;
   readonly container: ContainerSpec;
-  /** The address of the pod; with the host's network it is that of the node. */
+  /** The pod's IP address, which is the node's for a host-network pod. */
   readonly podIp: string;
 }
 

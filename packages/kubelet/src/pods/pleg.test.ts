@@ -25,7 +25,7 @@ class FlakyRuntime extends HollowRuntime {
   }
 }
 
-test('the runtime’s coming and going is told once each; silence counts as going', async () => {
+test('runtime outages and recoveries are reported once each, and a hang counts as an outage', async () => {
   const clock = new FakeClock();
   const runtime = new FlakyRuntime({ clock, podCidr: () => undefined });
   const told: string[] = [];

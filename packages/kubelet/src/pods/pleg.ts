@@ -20,8 +20,8 @@ const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 1_000;
 
 /**
- * The pod life-cycle event generator (PLEG): keeps a connection to the runtime and reports changes. Events make it fast, and the slow
- * relist makes it reliable. It ends with the signal.
+ * The pod lifecycle event generator (PLEG) watches the runtime and reports changes until the signal is aborted. Events make it fast, and a
+ * periodic relist makes it reliable.
  */
 export async function runPleg(options: PlegOptions, signal: AbortSignal): Promise<void> {
   const { runtime, clock, log } = options;

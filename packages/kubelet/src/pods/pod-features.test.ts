@@ -30,7 +30,7 @@ function annotated(pod: NewObject<Pod>, annotations: Record<string, string>): Ne
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-test('without processes: what is there to end ends, after the time and with the exit code that annotations set', async () => {
+test('hollow containers that are expected to exit do so with the time and exit code from annotations', async () => {
   kubelet = await startTestKubelet();
   const init = [{ name: 'prepare', image: 'i' }];
   await runPod(testPod('served', { initContainers: init }));
@@ -48,7 +48,7 @@ test('without processes: what is there to end ends, after the time and with the 
   assert.equal(failed.status?.containerStatuses?.[0]?.state?.terminated?.exitCode, 3);
 });
 
-test('a container’s own restart policy and rules come before the pod’s', async () => {
+test('a container’s own restart policy and rules override the pod’s', async () => {
   kubelet = await startTestKubelet();
   const rules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [42] } }];
   const stays = annotated(
@@ -92,7 +92,7 @@ function resize(name: string, cpu: string): void {
   });
 }
 
-test('in-place resize: given at once, deferred while others use the node, infeasible beyond it', async () => {
+test('an in-place resize is applied immediately, deferred if the node is full, or infeasible if it is too large', async () => {
   kubelet = await startTestKubelet();
   const asks = (cpu: string) => ({ resources: { requests: { cpu }, limits: { cpu } } });
   const before = await runPod(testPod('grows', {}, asks('1')));
@@ -119,7 +119,7 @@ test('in-place resize: given at once, deferred while others use the node, infeas
   await eventually('nothing is pending', () => pending() === undefined);
 });
 
-test('a resize of the pod as a whole shows in its status, unless the node cannot give it', async () => {
+test('a pod-level resize is shown in the status, unless the node cannot provide it', async () => {
   kubelet = await startTestKubelet();
   const asks = (cpu: string) => ({ requests: { cpu }, limits: { cpu } });
   const resizeTo = (cpu: string) =>
@@ -137,7 +137,7 @@ test('a resize of the pod as a whole shows in its status, unless the node cannot
   assert.deepEqual([status()?.resources, status()?.allocatedResources], [asks('2'), { cpu: '2' }]);
 });
 
-test('a resize that asks for it restarts the container, also with restartPolicy Never', async () => {
+test('a resize policy of RestartContainer restarts the container, even with restartPolicy Never', async () => {
   kubelet = await startTestKubelet();
   const restarts = { resizePolicy: [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }] };
   const pod = annotated(
@@ -220,7 +220,7 @@ test('a container restarts without back-off when the limit that it inherits or i
   assert.ok(!kubelet.client.objects(Event).some(({ reason }) => reason === 'BackOff'));
 });
 
-test('a changed image replaces the container, also with restartPolicy Never', async () => {
+test('a changed image replaces the container, even with restartPolicy Never', async () => {
   kubelet = await startTestKubelet();
   const pod = annotated(testPod('p', { restartPolicy: 'Never' }), {
     'hollow.kubelab.dev/run-seconds': '1000',

@@ -17,7 +17,7 @@ const RELIST_MS = 10_000;
  * Runs one worker for each pod that is bound to this node or exists in its runtime.
  * Invariants
  *   MANAGER-1  no container is started or removed before both the API's pods and the runtime's containers are known
- *   MANAGER-2  a pod that a reset puts back with its uid starts anew, after its earlier containers are gone
+ *   MANAGER-2  a pod that a reset restores with its uid starts again, after its earlier containers are gone
  */
 export class PodManager {
   readonly #deps: PodDeps;
@@ -52,7 +52,7 @@ export class PodManager {
     });
   }
 
-  /** Sets the present static pods, which need no API server. */
+  /** Sets the current static pods, which need no API server. */
   setStaticPods(pods: readonly PodObject[]): void {
     this.#static = new Map(pods.map((pod) => [pod.metadata.uid, pod]));
     this.#syncStaticPods();
@@ -64,7 +64,7 @@ export class PodManager {
     const workers = [...this.#workers.values()].filter(({ pod }) => isStaticPod(pod));
     for (const worker of workers) if (!this.#static.has(worker.uid)) worker.remove(worker.pod);
     for (const [uid, pod] of this.#static) {
-      // A changed manifest makes another pod with the same name, which starts when the previous one is gone.
+      // A changed manifest defines a new pod with the same name, which starts when the previous one is gone.
       const isHeld = workers.some(
         (worker) => worker.uid !== uid && worker.pod.metadata.name === pod.metadata.name,
       );
@@ -196,7 +196,7 @@ export class PodManager {
   }
 }
 
-/** Whether a reset has deleted the pod and put it back while the watch was broken. Nothing else takes these fields away. */
+/** Whether a reset deleted and restored the pod while the watch was disconnected. Nothing else removes these fields. */
 function isPutBack(old: PodObject, pod: PodObject): boolean {
   return (
     (old.metadata.deletionTimestamp !== undefined && pod.metadata.deletionTimestamp === undefined) ||

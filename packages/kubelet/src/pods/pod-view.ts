@@ -43,18 +43,18 @@ export class PodView {
   resizeProblem: ResizeProblem | undefined;
   /** Set while containers are being changed to the allocated resources, with the last error if there was one. */
   resizing: { readonly error?: string } | undefined;
-  /** Undefined if the runtime has to be asked. */
+  /** Undefined if the state has to be read from the runtime. */
   runtime: PodRuntime | undefined;
-  /** Set if the node itself has made the pod fail. */
+  /** Set if the kubelet has failed the pod. */
   failure: Refusal | undefined;
   /** The reasons why containers do not exist, by name. */
   readonly waiting = new Map<string, WaitingReason>();
   /** Containers that are being stopped in order to be restarted. */
   readonly killing = new Set<string>();
-  /** Runs that ended because their container has changed. They are replaced whatever the restart policy is. */
+  /** Runs that were stopped because their container's spec changed. They are replaced regardless of the restart policy. */
   readonly replaced = new Set<string>();
   readonly #ending = Promise.withResolvers<void>();
-  /** Resolves when the pod is to be deleted, so that no more waits are useful. */
+  /** Resolves when the pod's deletion starts, to cancel any waits. */
   readonly ending = this.#ending.promise;
   /** The pod in the API: it has no deletion timestamp, it has one, or it is gone. */
   #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
@@ -74,7 +74,7 @@ export class PodView {
     this.runtime = runtime;
   }
 
-  /** Sets the present pod from the API. */
+  /** Updates the pod from the API. */
   take(pod: PodObject): void {
     this.#asked = pod;
     this.pod = withAllocation(pod, this.#allocation);
@@ -130,7 +130,7 @@ export class PodView {
     return this.runtime;
   }
 
-  /** Reads the termination messages of ended containers before their status is reported. */
+  /** Reads the termination messages of exited containers before their status is reported. */
   readMessages(runtime: PodRuntime): Promise<void> {
     return readTerminationMessages(this.#deps, this.pod, runtime, this.#terminationMessages);
   }
@@ -148,7 +148,7 @@ export class PodView {
     return { ...this.#status, conditions: mergeConditions(this.#status.conditions, told?.conditions) };
   }
 
-  /** Determines the status and passes it on to be written. */
+  /** Computes the status and queues it for writing. */
   tell(runtime: PodRuntime, isFinished = false): void {
     const { facts, prober } = this.#deps;
     prober.sync(this.pod, runtime, (record) => this.wasReady(record));
@@ -184,11 +184,11 @@ export class PodView {
     this.#told = observed;
     this.#status = parts.reduce((sofar, part) => part.completeStatus?.(sofar, this.pod) ?? sofar, status);
     statuses.set(this.pod, this.#status);
-    // The pod's address may be new to the rules for its host ports.
+    // The host port rules may not have the pod's address yet.
     if (hostPortsOf(this.pod, '0.0.0.0').length > 0) network.kick();
   }
 
-  /** Whether an earlier kubelet has found this running container ready. */
+  /** Whether this running container was ready before the kubelet restarted. */
   wasReady(record: ContainerRecord): boolean {
     const id = `${this.#deps.runtime.scheme}://${record.id}`;
     return containerStatusesOf(this.pod.status).some(({ containerID, ready }) => containerID === id && ready);

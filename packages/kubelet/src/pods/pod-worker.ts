@@ -19,14 +19,14 @@ import { Waker } from './waker.ts';
 const REFRESH_MS = 60_000;
 /** The waker's key for a whole pass. */
 const PASS = 'pass';
-/** Number of runs of each container that are kept: the present one, and the one before for its log. */
+/** Number of runs of each container that are kept: the current one, and the one before for its log. */
 const RUNS_KEPT = 2;
 
 /**
  * Brings one pod (one uid) to its desired state, in passes of four steps: observe, plan, act, report.
  * Invariants
  *   WORKER-1  one pass at a time for each pod
- *   WORKER-2  a pod leaves the API only after its containers are gone
+ *   WORKER-2  a pod is removed from the API only after its containers are gone
  */
 export class PodWorker implements WorkerHandle {
   readonly uid: string;
@@ -35,10 +35,10 @@ export class PodWorker implements WorkerHandle {
   readonly #view: PodView;
   readonly #waker: Waker;
   readonly #onGone: () => void;
-  /** For traces: the write that has brought the pod here, or has last changed what it wants. */
+  /** For traces: the write that bound the pod to this node, or last changed its spec. */
   readonly #origin: Origin;
   #admission: 'pending' | 'admitted' | 'refused';
-  /** `due`: a pass is wanted, and starts when the present one, if any, has ended. */
+  /** `due`: a pass has been requested, and starts after the current one, if any. */
   #loop: 'idle' | 'due' | 'passing' | 'stopped' = 'idle';
   /** The plan that is being carried out. */
   #plan: PodPlan | undefined;
@@ -96,7 +96,7 @@ export class PodWorker implements WorkerHandle {
     this.kick();
   }
 
-  /** Containers that are already being stopped get no more time than the deletion allows. */
+  /** Shortens the grace period of containers that are already stopping to that of the deletion. */
   #hurry(graceSeconds: number): void {
     if (this.#stop !== undefined && graceSeconds < this.#stop.graceSeconds) this.#stop.hurry(graceSeconds);
     for (const id of this.#view.killing) {
@@ -106,7 +106,7 @@ export class PodWorker implements WorkerHandle {
 
   remove(pod: PodObject): void {
     this.#view.end('deleted');
-    // A status that is not written yet must not reach a pod that a reset puts back with this uid.
+    // A pending status must not be written to a pod that a reset restores with this uid.
     this.#deps.statuses.forget(this.uid);
     this.update(pod);
   }
@@ -203,7 +203,7 @@ export class PodWorker implements WorkerHandle {
     if (plan.isFinished) return this.#end(runtime);
     if (plan.restartAll !== undefined) return restartAll(worker, plan.restartAll, runtime);
     const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
-    // Reports early, at the same time as the work: that the pod has arrived, what it waits for, and how removed containers had ended.
+    // Report in parallel with the work that the pod has arrived, what it is waiting for, and how removed containers exited.
     const isNews = this.#deps.tellsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
     if (isNews || !hasWork) view.tell(runtime);
     if (hasWork) await this.#carryOut(worker, plan, runtime);
@@ -223,7 +223,7 @@ export class PodWorker implements WorkerHandle {
   async #admit(): Promise<void> {
     let refusal = nodeRefusal(this.#deps, this.pod);
     if (refusal === undefined) {
-      // It counts against the node from here on, also while its devices are asked for.
+      // The pod's resources count against the node from now on, including while its devices are being allocated.
       this.#admission = 'admitted';
       refusal = await partRefusal(this.#deps, this.pod);
     }
@@ -253,7 +253,7 @@ export class PodWorker implements WorkerHandle {
     const { clock, volumes } = this.#deps;
     if (!(this.pod.spec.volumes ?? []).some(volumes.skipsFiles ? isClaimed : isFromApi)) return;
     const leftMs = this.#refreshedAtMs + REFRESH_MS - clock.monotonic();
-    // Containers may wait for an annotation to appear in their files, so a changed pod is not left until its turn.
+    // Containers may be waiting for an annotation to appear in their files, so a changed pod is refreshed immediately.
     const fields = changeableFields(this.pod);
     if (leftMs > 0 && fields === this.#shownFields) {
       this.#waker.after(leftMs);
@@ -281,7 +281,7 @@ export class PodWorker implements WorkerHandle {
     }
   }
 
-  /** The pod has ended or has to end: all containers are stopped, and ended ones are kept for their logs. */
+  /** Stops all containers of a pod that has terminated or must terminate. Exited containers are kept for their logs. */
   async #end(runtime: PodRuntime): Promise<void> {
     const { runtime: engine } = this.#deps;
     if (!isAlive(runtime) && this.#view.isTerminal) return;
@@ -311,7 +311,7 @@ export class PodWorker implements WorkerHandle {
     }
   }
 
-  /** The pod is being deleted: stops it, reports its end, removes everything, and then deletes it from the API. */
+  /** Handles a deletion: stops the pod, reports its final status, cleans up, and then deletes it from the API. */
   async #terminate(runtime: PodRuntime): Promise<void> {
     const { cgroups, parts, runtime: engine, statuses, volumes } = this.#deps;
     const { metadata, spec } = this.pod;
@@ -350,7 +350,7 @@ export class PodWorker implements WorkerHandle {
     try {
       await this.#deps.client.delete(Pod, { name, namespace }, { gracePeriodSeconds: 0, preconditions });
     } catch (error) {
-      if (!isStatus(error, 'NotFound', 'Conflict')) throw error; // gone, or another pod by this name
+      if (!isStatus(error, 'NotFound', 'Conflict')) throw error; // the pod is already deleted, or has been replaced
     }
   }
 

@@ -7,11 +7,11 @@ export interface WorkerHandle {
   readonly uid: string;
   readonly pod: PodObject;
   readonly podIps: readonly string[];
-  /** Whether the pod was admitted and has not ended. */
+  /** Whether the pod was admitted and has not terminated. */
   readonly usesResources: boolean;
-  /** False from the call of `remove` on. */
+  /** False once `remove` has been called. */
   readonly isInApi: boolean;
-  /** Undefined if the runtime has to be asked. */
+  /** Undefined if the state has to be read from the runtime. */
   readonly knownRuntime: PodRuntime | undefined;
   update(pod: PodObject): void;
   /** To be called when the pod no longer exists in the API. `pod` is its last known state. */
@@ -27,7 +27,7 @@ export interface WorkerHandle {
   onProbeResult(): void;
   /** Writes the status even if it has not changed, because the object that had it was replaced. */
   reportAgain(): void;
-  /** Ends the pod with this grace period because of the node's state. It then counts as failed. */
+  /** Evicts the pod with this grace period, which marks it as failed. */
   evict(why: Refusal, graceSeconds: number): void;
 }
 
@@ -52,7 +52,7 @@ export class PodWorkers {
     return this.pods().find((pod) => pod.metadata.namespace === namespace && pod.metadata.name === name);
   }
 
-  /** Pods that were admitted and have not ended. */
+  /** Pods that were admitted and have not terminated. */
   admitted(): readonly PodObject[] {
     return this.addresses().map(({ pod }) => pod);
   }
@@ -62,12 +62,12 @@ export class PodWorkers {
     return [...this.byUid.values()].filter(({ usesResources }) => usesResources);
   }
 
-  /** False once the pod has ended. Before the API's pods are known, each may be running. */
+  /** False once the pod has terminated. Until the pods have been listed from the API, every pod counts as active. */
   isActive(uid: string): boolean {
     return !this.hasSynced || this.byUid.get(uid)?.usesResources === true;
   }
 
-  /** All known containers, including ended ones. */
+  /** All known containers, including exited ones. */
   containers(): readonly ContainerRecord[] {
     return [...this.byUid.values()].flatMap(({ knownRuntime }) => knownRuntime?.containers ?? []);
   }

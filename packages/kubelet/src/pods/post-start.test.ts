@@ -7,7 +7,7 @@ import { postStart } from './start-container.ts';
 const DAY_MS = 24 * 60 * 60_000;
 const record = { id: 'c1', name: 'web' } as ContainerRecord;
 
-/** A container with a hook, on an engine where the hook ends with this code. */
+/** A container with a hook, on a runtime where the hook exits with this code. */
 function hookThatEnds(exitCode: number) {
   const calls: [string, ...unknown[]][] = [];
   const runtime = {
@@ -32,13 +32,13 @@ function hookThatEnds(exitCode: number) {
   };
 }
 
-test('a postStart hook may take as long as it likes', async () => {
+test('a postStart hook has no timeout', async () => {
   const { calls, run } = hookThatEnds(0);
   await run();
   assert.deepEqual(calls, [['exec', 'prepare', true]]);
 });
 
-test('a postStart hook that fails ends its container, which says why', async () => {
+test('a failed postStart hook kills its container and is reported as the reason', async () => {
   const { calls, run } = hookThatEnds(1);
   await assert.rejects(run(), { waiting: { reason: 'PostStartHookError', message: 'no disk' } });
   assert.deepEqual(calls.slice(1), [

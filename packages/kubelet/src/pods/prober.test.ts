@@ -87,7 +87,7 @@ test('PROBE-1 liveness and readiness wait for startup', async () => {
   assert.equal(prober.isReady('c1'), false);
 });
 
-test('after startup readiness is asked at once', async () => {
+test('the readiness probe runs immediately after the startup probe succeeds', async () => {
   const { clock, runtime, prober, changeCount } = setUp({
     startupProbe: command('startup'),
     readinessProbe: command('ready', { periodSeconds: 60 }),
@@ -98,7 +98,7 @@ test('after startup readiness is asked at once', async () => {
   assert.equal(changeCount(), 2);
 });
 
-test('thresholds: so many in a row before a verdict changes', async () => {
+test('a result only changes after the threshold of consecutive probes', async () => {
   const { clock, runtime, prober, events } = setUp({
     livenessProbe: command('live', { failureThreshold: 3 }),
     readinessProbe: command('ready', { failureThreshold: 1, successThreshold: 2 }),
@@ -116,7 +116,7 @@ test('thresholds: so many in a row before a verdict changes', async () => {
   assert.ok(events.includes('Unhealthy: Liveness probe failed: no'));
 });
 
-test('a kubelet that starts again believes what an earlier one had found', async () => {
+test('a restarted kubelet keeps the previous probe results', async () => {
   const { clock, runtime, prober } = setUp(
     { startupProbe: command('startup'), readinessProbe: command('ready', { initialDelaySeconds: 30 }) },
     true,
@@ -126,7 +126,7 @@ test('a kubelet that starts again believes what an earlier one had found', async
   assert.deepEqual(runtime.asked, []);
 });
 
-test('a stopped pod is asked nothing any more', async () => {
+test('a stopped pod is no longer probed', async () => {
   const { clock, runtime, prober } = setUp({ livenessProbe: command('live') });
   prober.stopPod('u');
   await clock.advance(5_000);

@@ -26,7 +26,7 @@ interface Verdict {
   /** Undefined until there is a result. */
   passes: boolean | undefined;
   inRow: number;
-  /** For traces: since when the next change of the verdict is awaited. */
+  /** For traces: when the wait for the next change of the result started. */
   sinceMs: number | undefined;
   last: boolean | undefined;
   timer: Timer | undefined;
@@ -205,7 +205,7 @@ export class Prober implements ProbeResults {
     return kind === 'readiness' || (kind === 'liveness' && outcome.ok);
   }
 
-  /** After the startup probe has succeeded, the readiness probe runs at once instead of after the rest of its period. */
+  /** After the startup probe has succeeded, the readiness probe runs immediately instead of after the rest of its period. */
   #askAtOnce(id: string, probed: Probed): void {
     const readiness = probed.verdicts.get('readiness');
     const spec = specOf(probed.container, 'readiness');

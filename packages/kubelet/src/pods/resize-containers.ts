@@ -18,7 +18,7 @@ const RETRY_MS = 5_000;
 /** The waker's key for changes of running containers. */
 const RESIZE = 'resize';
 
-/** Accepts or refuses the resources that the pod requests. */
+/** Accepts or rejects the pod's requested resources. */
 export function decideResize({ deps, view, waker }: Worker): void {
   const wanted = view.wantedResize;
   if (wanted === undefined) {

@@ -7,8 +7,8 @@ import type { ContainerRecord, PodSandboxConfig } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 
 /**
- * Creates a new sandbox. Containers in an earlier one are stopped, and the last run of each is kept for its log, because people want to see
- * it after a restart of the node.
+ * Creates a new sandbox. Containers in an earlier one are stopped. The last run of each is kept, so that its log is still available after a
+ * node restart.
  */
 export async function runSandbox(
   deps: PodDeps,

@@ -88,7 +88,7 @@ export async function fetchEnvObjects(
 export interface StartInput {
   readonly pod: PodObject;
   readonly action: StartAction;
-  /** The parts of the pod that exist by now, the sandbox at least. */
+  /** The pod's current state in the runtime, which includes at least the sandbox. */
   readonly runtime: PodRuntime;
   readonly runtimeHandler: string | undefined;
   readonly volumes: VolumePaths;
@@ -260,7 +260,7 @@ function targetOf({ pod, action, runtime }: StartInput): string | undefined {
   return record.id;
 }
 
-/** Hooks have no time limit, so this is the longest delay of a timer. */
+/** Hooks have no timeout, so this is the longest delay of a timer. */
 const HOOK_TIMEOUT_MS = 2 ** 31 - 1;
 
 /** Runs the hook. If it fails, the container is stopped and restarted according to the policy. Throws `StartError`. */
@@ -272,7 +272,7 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
   const target = { ...deps, containerId: record.id, container, podIp: sandboxOf(input).ip };
   const { ok, output } = await runHandler(hook, target, HOOK_TIMEOUT_MS);
   if (ok) return;
-  // The output may hold secrets, which events would show to more people than the pod's status does.
+  // The output may contain secrets, and more users can read events than the pod's status.
   deps.event(pod, 'Warning', 'FailedPostStartHook', 'PostStartHook failed', container.name);
   await deps.runtime.stopContainer(record.id, pod.spec.terminationGracePeriodSeconds ?? 30);
   throw new StartError('PostStartHookError', output);
@@ -280,7 +280,7 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
 
 /** The profile's path in the first folder that has it, and otherwise in the first folder, which the error then names. */
 function profilePath({ facts, flags }: PodDeps, name: string): string {
-  // People put profiles into the folder that every node has; a kubelet with a `--root-dir` of its own also has them there.
+  // Users put profiles in the standard folder, so a kubelet with its own `--root-dir` also looks there.
   const folders = [facts.pluginDir ?? flags['root-dir'], flags['root-dir']];
   const paths = folders.map((folder) => join(folder, 'seccomp', name));
   return paths.find((path) => existsSync(path)) ?? paths[0] ?? name;

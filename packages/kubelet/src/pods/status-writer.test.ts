@@ -16,7 +16,7 @@ function setUp() {
   return { clock, client, pod, writer, status };
 }
 
-test('STATUS-3 the uid goes along, and only the newest of many statuses is written after the first', async () => {
+test('STATUS-3 writes include the uid, and only the newest of several pending statuses is written', async () => {
   const { client, pod, writer, status } = setUp();
   for (const message of ['1', '2', '3']) writer.set(pod, { phase: 'Running', message });
   await writer.flush(pod.metadata.uid);
@@ -28,7 +28,7 @@ test('STATUS-3 the uid goes along, and only the newest of many statuses is writt
   }
 });
 
-test('what a later status lacks is cleared; the same status is written once', async () => {
+test('fields missing from a later status are cleared, and an unchanged status is written once', async () => {
   const { client, pod, writer, status } = setUp();
   writer.set(pod, { phase: 'Pending', reason: 'Why', podIP: '10.0.0.2' });
   await writer.flush(pod.metadata.uid);
@@ -41,7 +41,7 @@ test('what a later status lacks is cleared; the same status is written once', as
   assert.deepEqual(client.writes(), []);
 });
 
-test('a failed write is tried again, and with what is newest by then', async () => {
+test('a failed write is retried with the newest status', async () => {
   const { clock, client, pod, writer, status } = setUp();
   let failures = 2;
   client.intercept(({ verb }) => (verb === 'patch' && failures-- > 0 ? new Error('no server') : undefined));
@@ -52,14 +52,14 @@ test('a failed write is tried again, and with what is newest by then', async () 
   assert.equal(status()?.phase, 'Running');
 });
 
-test('a pod that is gone ends the tries', async () => {
+test('retries stop when the pod is deleted', async () => {
   const { client, pod, writer } = setUp();
   client.removeNow(Pod, 'default/p');
   writer.set(pod, { phase: 'Running' });
   await writer.flush(pod.metadata.uid);
 });
 
-test('STATUS-4 what others changed of our conditions is written again, an old view of them is not', async () => {
+test("STATUS-4 the status is rewritten if others change the kubelet's conditions, but not for a stale cache", async () => {
   const { client, pod, writer, status } = setUp();
   const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
   writer.set(pod, ready);
@@ -91,7 +91,7 @@ test('STATUS-5 a condition that others have just set stays, although the kubelet
   assert.deepEqual(status(), { phase: 'Running', conditions: [READY, DISRUPTION] });
 });
 
-test('STATUS-5 a condition that others have changed or removed does not get its old value back', async () => {
+test('STATUS-5 a condition that others have changed or removed is not reverted', async () => {
   const { client, pod, writer, status } = setUp();
   const withdrawn = { type: 'DisruptionTarget', status: 'False' };
   client.mutate(Pod, 'default/p', (object) => {
@@ -103,7 +103,7 @@ test('STATUS-5 a condition that others have changed or removed does not get its 
   assert.deepEqual(status()?.conditions, [READY, withdrawn]);
 });
 
-test('the kubelet’s own eviction replaces the reason that others gave, and costs one request', async () => {
+test('the kubelet’s own eviction replaces the reason set by others in a single request', async () => {
   const { client, writer, status } = setUp();
   client.mutate(Pod, 'default/p', (object) => {
     object.status = { conditions: [DISRUPTION] };

@@ -83,7 +83,7 @@ export class StatusWriter {
     });
   }
 
-  /** Resolves when all statuses so far were written or finally refused. */
+  /** Resolves when all pending statuses have been written or permanently rejected. */
   async flush(uid: string): Promise<void> {
     await this.#pending.get(uid)?.running;
   }
@@ -98,7 +98,7 @@ export class StatusWriter {
     this.#pending.delete(uid);
   }
 
-  /** Gives up the statuses that are not written yet. */
+  /** Discards the pending statuses. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -123,7 +123,7 @@ export class StatusWriter {
     }
   }
 
-  /** Writes the status onto the pod as it is known, and reads the pod again whenever somebody has changed it since. */
+  /** Writes the status to the cached pod, and reads the pod again after a conflict. */
   async #replace(known: PodObject, status: PodStatus): Promise<Pod> {
     try {
       return await this.#patch(known, status);

@@ -52,7 +52,7 @@ function setUp(endsAfterMs: Record<string, number>) {
   return { clock, stops, stop };
 }
 
-test('sidecars end after the app, last started first, with what is left of the grace period', async () => {
+test('sidecars stop after the app in reverse order, within the remaining grace period', async () => {
   const { clock, stops, stop } = setUp({ app: 3_000 });
   const { done } = stop(30);
   await clock.advance(10_000);
@@ -73,7 +73,7 @@ test('an app that uses up the grace period leaves its sidecars two seconds', asy
   assert.deepEqual(stops.slice(1).toSorted(), ['logs after 10 s with 2 s', 'proxy after 10 s with 2 s']);
 });
 
-test('a second deletion with less time cuts the wait short', async () => {
+test('a second deletion with a shorter grace period shortens the wait', async () => {
   const { clock, stops, stop } = setUp({ app: 99_000 });
   const stopping = stop(1_000);
   await clock.advance(5_000);

@@ -44,7 +44,7 @@ export function stopContainers(
       return otherIndex < 0 || otherIndex > index;
     });
     const turn = Promise.all(earlier.flatMap(({ id }) => gone.get(id)?.promise ?? [])).then(() => true);
-    // A deletion with a shorter grace period ends the wait, and the next iteration waits for less.
+    // A deletion with a shorter grace period interrupts the wait, and the next iteration uses the new deadline.
     for (let isTurn = false; !isTurn && clock.monotonic() < untilMs; ) {
       const waited = new AbortController();
       const signal = AbortSignal.any([waited.signal, hurried.signal]);
@@ -78,7 +78,7 @@ export function stopContainers(
       untilMs = Math.min(untilMs, clock.monotonic() + seconds * 1000);
       hurried.abort(new Error('less time is left'));
       hurried = new AbortController();
-      // A second stop with less time makes the runtime end the container sooner.
+      // A second stop with a shorter timeout makes the runtime kill the container sooner.
       for (const id of stopping) void deps.runtime.stopContainer(id, seconds).catch(() => undefined);
     },
   };

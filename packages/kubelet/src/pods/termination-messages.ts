@@ -5,7 +5,7 @@ import type { PodDeps } from './deps.ts';
 const FALLBACK_LINES = 80;
 const FALLBACK_BYTES = 2048;
 
-/** Reads the termination messages of ended containers, or the end of their log if that is requested. */
+/** Reads the termination messages of exited containers, or the end of their log if that is requested. */
 export async function readTerminationMessages(
   deps: PodDeps,
   pod: PodObject,

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@kubelab/component-base';
 
-/** Delay after failures whose end causes no event: short at first, then longer and longer. */
+/** The backoff for failures whose resolution triggers no event. */
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 10_000;
 
@@ -18,7 +18,7 @@ export class Waker {
     this.#kick = kick;
   }
 
-  /** Wakes the worker after this time; the earliest one counts. */
+  /** Wakes the worker after this delay. The earliest request wins. */
   after(delayMs: number): void {
     if (this.#isStopped) return;
     const atMs = this.#clock.monotonic() + delayMs;
@@ -33,7 +33,7 @@ export class Waker {
     this.#timer = { atMs, timer };
   }
 
-  /** To be called when `what` has failed: it is not repeated before this time, even if the worker is woken earlier. */
+  /** Records that `what` has failed. It is not retried before the delay is over, even if the worker wakes earlier. */
   retryAfter(what: string, delayMs: number): void {
     this.#notBeforeMs.set(what, this.#clock.monotonic() + delayMs);
     this.after(delayMs);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { treeOf } from './processes.ts';
 
-test('a command is found by the engine’s number for it, with all that it started', () => {
+test("a command and its descendants are found by the runtime's pid", () => {
   const processes = [
     { pid: 500, parentPid: 400, namespacePids: [500, 50, 1] },
     { pid: 510, parentPid: 400, namespacePids: [510, 51, 9] },
@@ -18,7 +18,7 @@ test('a command is found by the engine’s number for it, with all that it start
   assert.deepEqual(treeOf(processes, 77), []);
 });
 
-test('a command of a pod with hostPID has one number only', () => {
+test('a command in a pod with hostPID has only one pid', () => {
   const processes = [510, 511].map((pid) => ({ pid, parentPid: pid - 1, namespacePids: [pid] }));
   assert.deepEqual(treeOf(processes, 510), [510, 511]);
 });

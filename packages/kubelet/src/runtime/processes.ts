@@ -17,14 +17,14 @@ export async function killProcessTree(containerId: string, pid: number): Promise
     try {
       process.kill(target, 'SIGKILL');
     } catch {
-      // The process has just ended.
+      // The process has just exited.
     }
   }
 }
 
 /** The process and its descendants, by their pids in this namespace. */
 export function treeOf(processes: readonly ProcessEntry[], enginePid: number): number[] {
-  // The last number is that inside the container, unless it is the only one: a pod with `hostPID` has no namespace of its own.
+  // The last pid is the one inside the container, unless it is the only one: a pod with `hostPID` has no PID namespace of its own.
   const root = processes.find(({ namespacePids: pids }) =>
     (pids.length === 1 ? pids : pids.slice(0, -1)).includes(enginePid),
   );
@@ -52,6 +52,6 @@ async function processEntry(containerId: string, pid: number): Promise<ProcessEn
       (new RegExp(`^${name}:\\s*(.*)$`, 'm').exec(status)?.[1] ?? '').split(/\s+/).map(Number);
     return { pid, parentPid: numbers('PPid')[0] ?? 0, namespacePids: numbers('NSpid') };
   } catch {
-    return undefined; // it has ended meanwhile
+    return undefined; // the process has already exited
   }
 }

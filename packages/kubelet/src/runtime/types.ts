@@ -11,7 +11,7 @@ export interface Runtime {
   readonly scheme: string;
   /** True if there are no real processes; probes and hooks then always succeed, and nothing is measured. */
   readonly isHollow: boolean;
-  /** True if a container can be kept from the groups that its image gives its user: `supplementalGroupsPolicy: Strict`. */
+  /** True if the runtime can ignore the groups that the image defines for the user (`supplementalGroupsPolicy: Strict`). */
   readonly hasStrictGroups?: boolean;
   /** True if the runtime writes logs to `--pod-logs-dir` itself, and the kubelet rotates them. */
   readonly writesLogFiles?: boolean;
@@ -51,7 +51,7 @@ export interface Runtime {
   exec(id: string, command: readonly string[], tty: boolean, io: StreamIo): Promise<number>;
   /** Resolves when the container ends or the client disconnects. */
   attach(id: string, io: StreamIo): Promise<void>;
-  /** Connects to a port inside the pod, like its own processes do by `localhost`. */
+  /** Connects to a port on the pod's `localhost`. */
   portForward(sandboxId: string, port: number): Promise<Duplex>;
   logs(id: string, options: LogOptions, out: LogSinks, signal: AbortSignal): Promise<void>;
 
@@ -95,7 +95,7 @@ export function ignoreNotFound(error: unknown): undefined {
   if (!(error instanceof RuntimeError) || error.reason !== 'not-found') throw error;
 }
 
-/** This machine's architecture by the name that Go, and so images and nodes, give it. */
+/** This machine's architecture in Go's naming, which images and nodes use. */
 export const ARCH = { x64: 'amd64', ia32: '386' }[process.arch as string] ?? process.arch;
 
 /** The security features of an engine. */
@@ -127,7 +127,7 @@ export interface PortMapping {
 
 export interface PodSandboxConfig {
   readonly pod: PodIdentity;
-  /** The pod's own, by which people find its sandbox with `crictl` and `docker`. */
+  /** The pod's labels, so that users can find its sandbox with `crictl` and `docker`. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
   readonly attempt: number;
@@ -142,7 +142,7 @@ export interface PodSandboxConfig {
   readonly namespaces: NamespaceOptions;
   /** The host ports that the CNI plugin forwards, if the kubelet does not. */
   readonly portMappings?: readonly PortMapping[] | undefined;
-  /** Whether one of the pod's containers is privileged, which CRI runtimes want to know before. */
+  /** Whether any of the pod's containers is privileged, which CRI runtimes need to know in advance. */
   readonly hasPrivileged?: boolean | undefined;
   /** The handler of the RuntimeClass; undefined for the engine's default. */
   readonly runtimeHandler?: string | undefined;
@@ -166,7 +166,7 @@ export interface PodSandbox {
   readonly createdAtMs: number;
   /** Empty with the host's network, and until the sandbox is ready. */
   readonly ip: string;
-  /** Those of further families. */
+  /** The addresses of additional IP families. */
   readonly moreIps?: readonly string[] | undefined;
 }
 
@@ -174,7 +174,7 @@ export interface Mount {
   readonly hostPath: string;
   readonly containerPath: string;
   readonly readOnly: boolean;
-  /** Whether mounts below a read-only one are read-only as well; absent: no. */
+  /** Whether a read-only mount is recursive. The default is false. */
   readonly recursiveReadOnly?: 'IfPossible' | 'Enabled' | undefined;
   readonly propagation: 'private' | 'rslave' | 'rshared';
 }
@@ -190,7 +190,7 @@ export interface DeviceMapping {
 /** The default of the kernel and of upstream. */
 export const CPU_PERIOD_US = 100_000;
 
-/** Where a container may run, in the kernel's lists: `0-3,8`. Absent: anywhere. */
+/** The CPUs and NUMA nodes that a container may use, in the kernel's list format (`0-3,8`). Absent means all. */
 export interface CpusetResources {
   readonly cpusetCpus?: string;
   /** The NUMA nodes of its memory. */
@@ -238,7 +238,7 @@ export interface ContainerConfig {
   readonly pod: PodIdentity;
   readonly name: string;
   readonly attempt: number;
-  /** The engine's present id or name for the image. */
+  /** The engine's current id or name for the image. */
   readonly image: string;
   /** Hash of the container's spec. If it changes, the container has to be restarted. */
   readonly hash: string;
@@ -262,7 +262,7 @@ export interface ContainerConfig {
   /** The same as that of its sandbox. */
   readonly cgroupParent?: string | undefined;
   readonly security: ContainerSecurity;
-  /** Whether the container is expected to end, as init containers and those of Jobs are. A hollow runtime plays that out. */
+  /** Whether the container is expected to exit, like init containers and those of Jobs. The hollow runtime simulates the exit. */
   readonly isTask?: boolean;
   readonly podAnnotations?: Readonly<Record<string, string>> | undefined;
 }
@@ -289,7 +289,7 @@ export interface ContainerRecord {
   readonly oomKilled?: boolean;
   /** The engine's error, if the container could not start. */
   readonly error?: string;
-  /** The present resources; undefined if the runtime does not return them. */
+  /** The current resources; undefined if the runtime does not return them. */
   readonly resources?: AppliedResources;
 }
 
@@ -332,7 +332,7 @@ export interface LogOptions {
   /** Undefined for all lines. */
   readonly tailLines: number | undefined;
   readonly sinceMs: number | undefined;
-  /** Only followed by runtimes that write log files. */
+  /** Only supported by runtimes that write log files. */
   readonly untilMs?: number | undefined;
   readonly tty: boolean;
 }
@@ -355,7 +355,7 @@ export interface ImageInfo {
   readonly isPinned?: boolean;
 }
 
-/** A login names no registry: a runtime drops a login whose address it reads as another host than the image's. */
+/** Has no server address, because a runtime ignores credentials whose address it parses as a different host from the image's. */
 export interface RegistryCredentials {
   readonly username: string;
   readonly password: string;

@@ -75,14 +75,14 @@ async function attachedOutput(
   return output();
 }
 
-test('who attaches to a container that has just started gets its output from the beginning, once', async () => {
+test('a client that attaches to a new container gets its output from the beginning, without duplicates', async () => {
   const runtime = new TalkingRuntime();
   runtime.say('before\n');
   runtime.live = ['during\n', 'more\n'];
   assert.equal(await attachedOutput(runtime), 'before\nduring\nmore\n');
 });
 
-test('a container that has ended before the client came gives its output too', async () => {
+test('a client gets the output of a container that exited before it attached', async () => {
   const runtime = new TalkingRuntime();
   runtime.say('hello\n');
   runtime.state = 'exited';
@@ -92,7 +92,7 @@ test('a container that has ended before the client came gives its output too', a
   assert.ok(!attacher.accepts(runtime.record()), 'the second client reads the log');
 });
 
-test('a container that ends between the look at its state and the attaching gives its output', async () => {
+test('a client gets the output of a container that exits between the state check and the attach', async () => {
   const runtime = new TalkingRuntime();
   runtime.say('hello\n');
   const attacher = new Attacher(runtime, realClock);
@@ -112,7 +112,7 @@ test('after the whole log was read, the output continues where it ended', async 
   assert.equal(await attachedOutput(runtime, attacher), 'more\n');
 });
 
-test('later clients, and those of containers that have run for long, get only what is new', async () => {
+test('later clients, and clients of long-running containers, only get new output', async () => {
   const runtime = new TalkingRuntime();
   runtime.say('old\n');
   runtime.live = ['new\n'];

@@ -7,7 +7,7 @@ import { flushed, HeldOutput } from './held-output.ts';
 
 /** Time that a client may need to attach to the container that it has started, on a busy machine. */
 const JUST_STARTED_MS = 60_000;
-/** Time in which the live output begins to arrive. */
+/** How long to wait for the live output to start arriving. */
 const SETTLE_MS = 100;
 const END_POLL_MS = 50;
 const END_POLLS_MAX = 100;
@@ -84,7 +84,7 @@ export class Attacher {
       io.signal,
     );
     await Promise.race([attached, this.#clock.sleep(SETTLE_MS)]);
-    // The log is complete when the runtime says that the container has ended.
+    // The log is complete when the runtime says that the container has exited.
     if (hasEnded) hasEnded = await this.#ends(id);
     const isComplete = hasEnded;
     const logged = { stdout: new Kept(), stderr: new Kept() };
@@ -135,7 +135,7 @@ type Skipping = (to: {
   readonly stderr: Writable | undefined;
 }) => LogSinks;
 
-/** Leaves out the first bytes of a log, counted over both streams and all calls. */
+/** Skips the first bytes of a log, counted across both streams and all calls. */
 function skipping(bytes: number): Skipping {
   let left = bytes;
   const sink = (target: Writable | undefined) =>

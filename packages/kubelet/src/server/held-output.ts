@@ -1,10 +1,10 @@
 import { Writable } from 'node:stream';
 import { write } from '../runtime/docker/demux.ts';
 
-/** More than this makes the writer wait. */
+/** Beyond this size, the writer is blocked. */
 const HELD_BYTES_MAX = 1024 * 1024;
 
-/** Keeps what is written until it is released, and passes everything on from then on. */
+/** Buffers writes until it is released, and then forwards them directly. */
 export class HeldOutput extends Writable {
   readonly #target: Writable | undefined;
   #held: Buffer[] = [];
@@ -17,7 +17,7 @@ export class HeldOutput extends Writable {
     this.#target = target;
   }
 
-  /** What is being held. */
+  /** The buffered output. */
   get bytes(): Buffer {
     return Buffer.concat(this.#held);
   }

@@ -65,7 +65,7 @@ export async function runForLog(
   const status = containerStatusesOf(pod.status).find((each) => each.name === name);
   const told = status?.lastState?.terminated?.containerID;
   const [newest, older] = runs;
-  // A container that ended for good has a current run, not a previous one.
+  // For a container that will not be restarted, its last run is the current one, not the previous one.
   const isCurrent = status?.state?.terminated?.containerID === `${runtime.scheme}://${newest?.id}`;
   const before =
     runs.find(({ id }) => told === `${runtime.scheme}://${id}`) ??

@@ -25,7 +25,7 @@ function run(attempt: number, state: 'running' | 'exited'): ContainerRecord {
   };
 }
 
-/** The result of `--previous` if Last State names the run `told`, and the present state the run `ended`. */
+/** The result of `--previous` if Last State names the run `told`, and the current state the run `ended`. */
 async function previousRun(
   runs: readonly ContainerRecord[],
   told: string | undefined,
@@ -52,7 +52,7 @@ async function previousRun(
   return (await runForLog(runtime, pod, 'app', true)).id;
 }
 
-test('the previous log is that of the run which the status calls Last State', async () => {
+test("the previous log belongs to the run in the status's Last State", async () => {
   assert.equal(
     await previousRun([run(2, 'exited'), run(1, 'exited')], 'run-2'),
     'run-2',
@@ -63,7 +63,7 @@ test('the previous log is that of the run which the status calls Last State', as
   assert.equal(await previousRun([run(1, 'running'), run(0, 'exited')], undefined), 'run-0', 'not told yet');
 });
 
-test('a container that ended for good, and was never started again, has no previous log', () =>
+test('a container that exited and was never restarted has no previous log', () =>
   assert.rejects(
     previousRun([run(1, 'exited')], undefined, 'run-1'),
     /previous terminated container "app" in pod "web" not found/,

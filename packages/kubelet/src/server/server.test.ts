@@ -170,7 +170,7 @@ describe('the kubelet’s port', () => {
     });
   }
 
-  test('a new certificate serves the next connection, and other files of its folder change nothing', async () => {
+  test('a new certificate is used for the next connection, and other files in its folder are ignored', async () => {
     const servedName = async () => {
       const socket = connect({ host: '127.0.0.1', port, ...tls() });
       await once(socket, 'secureConnect');
@@ -193,7 +193,7 @@ describe('the kubelet’s port', () => {
     assert.deepEqual(logged, ['serving certificates reloaded']);
   });
 
-  test('files of the node’s log folder, and the log of one service', async () => {
+  test('serves the files in the node’s log folder, and the log of a service', async () => {
     await mkdir(join(folder, 'log/web'), { recursive: true });
     await writeFile(join(folder, 'log/web/web.log'), 'one\ntwo\nthree\n');
     await symlink('/etc/passwd', join(folder, 'log/elsewhere'));
@@ -206,7 +206,7 @@ describe('the kubelet’s port', () => {
     assert.equal((await get('/logs/?query=../tls', apiServer)).code, 400);
   });
 
-  test('AUTH-1 the API server and whoever it vouches for come in, nobody else', async () => {
+  test('AUTH-1 only the API server and the users that it authorizes are allowed', async () => {
     const cases: [string, number, KeyPair | undefined, string | undefined][] = [
       ['the API server', 200, apiServer, undefined],
       ['nobody', 401, undefined, undefined],
@@ -237,14 +237,14 @@ describe('the kubelet’s port', () => {
     assert.match((await get('/metrics', apiServer)).body, /^# TYPE kubelet_terminated_containers_total /m);
   });
 
-  test('the configuration, and the pods that the runtime has', async () => {
+  test('serves the configuration and the running pods', async () => {
     const page = async (path: string) => JSON.parse((await get(path, apiServer)).body);
     assert.deepEqual(await page('/configz'), { kubeletconfig: { maxPods: 20 } });
     const { items } = await page('/runningpods/');
     assert.deepEqual([items[0].metadata.name, items[0].spec.containers[0].name], ['web', 'app']);
   });
 
-  test('logs, and what kubectl prints when there are none', async () => {
+  test('serves logs, or an error for kubectl if there are none', async () => {
     const logs = (container: string, query = '') =>
       get(`/containerLogs/default/web/${container}${query}`, apiServer);
     const text = 'hollow container app of pod default/web: no process, no output\n';
@@ -278,7 +278,7 @@ describe('the kubelet’s port', () => {
     assert.equal(query('sinceTime=1970-01-01T00:00:01Z').sinceMs, 1_000);
   });
 
-  test('metrics and stats: of hollow containers what they ask for', async () => {
+  test('metrics and stats report the requests of hollow containers as their usage', async () => {
     const page = (path: string) => get(path, apiServer);
     const resource = await page('/metrics/resource');
     assert.match(
@@ -318,7 +318,7 @@ describe('the kubelet’s port', () => {
     assert.ok(frames.join('').includes(script));
   });
 
-  test('exec over WebSocket: stdin in, stdout out, the exit code as a Status', async () => {
+  test('exec over WebSocket carries stdin and stdout, and the exit code as a Status', async () => {
     const frames = await exec('/exec/default/web/app?command=exit&command=3&input=1&output=1', apiServer);
     assert.deepEqual(frames.slice(0, 2), ['1exit 3: ', '1typed']);
     assert.match(frames.at(-1) ?? '', /^3\{.*"reason":"NonZeroExitCode".*"message":"3"/);

@@ -217,7 +217,7 @@ function podList(items: readonly object[]): object {
   return { kind: 'PodList', apiVersion: 'v1', metadata: {}, items };
 }
 
-/** The pods that the runtime has, with no more than it knows of them. */
+/** The pods in the runtime, with only the fields that the runtime knows. */
 function runningPods({ sandboxes, containers }: PodListing): object[] {
   return sandboxes
     .filter(({ isReady }) => isReady)

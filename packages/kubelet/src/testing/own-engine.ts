@@ -65,7 +65,7 @@ export async function startOwnEngine(): Promise<OwnEngine> {
   return self;
 }
 
-/** Ends its command when its own standard input ends, so that the engine cannot outlive the test, however that ends. */
+/** Kills its command when its own standard input closes, so that Docker cannot outlive the test. */
 const KEEPER = '"$@" & child=$!; cat > /dev/null; kill -KILL $child; wait $child';
 
 function spawnEngine(name: string, folder: string): { stop(): Promise<void> } {
@@ -141,7 +141,7 @@ function tryRemove(folder: string): void {
   try {
     rmdirSync(folder);
   } catch {
-    // A process in it is still ending. The remaining folder does no harm.
+    // A process in the cgroup is still exiting. The leftover folder is harmless.
   }
 }
 

@@ -79,7 +79,7 @@ export async function startTestKubelet(options: TestKubeletOptions = {}): Promis
   });
   const capacity = options.capacity ?? { cpu: '4', memory: '4Gi', pods: '110' };
   const machine = { nodeName: NODE_NAME, system: SYSTEM, capacity, nodeDns: undefined, oomScoreMin: 0 };
-  // Whatever its runtime is, a kubelet in a test leaves the machine alone, as a hollow one does.
+  // Like a hollow kubelet, a test kubelet never changes the machine, whichever runtime it uses.
   const facts = {
     ...nodeFacts(flags, machine, { isHollow: true }),
     ownPaths: [rootDir],

@@ -39,7 +39,7 @@ export function writeAtomically(folder: string, payload: Payload, groupId?: numb
   const current = currentFolder(folder);
   if (current !== undefined && isSame(join(folder, current), payload)) return false;
   mkdirSync(folder, { recursive: true, mode: 0o755 });
-  // The number after the present one. If a crash has left such a folder, it is deleted.
+  // Use the next number, and delete any folder with that name that a crash has left behind.
   const next = `..data-${Number(current?.split('-')[1] ?? 0) + 1}`;
   rmSync(join(folder, next), { recursive: true, force: true });
   // #region swap-files
@@ -60,7 +60,7 @@ function checkPath(path: string): void {
 }
 
 function currentFolder(folder: string): string | undefined {
-  return attempt(() => readlinkSync(join(folder, DATA))); // there is none before the first write
+  return attempt(() => readlinkSync(join(folder, DATA))); // the link does not exist before the first write
 }
 
 function isSame(folder: string, payload: Payload): boolean {

@@ -12,7 +12,7 @@ const hasLoops = await access('/dev/loop-control').then(
   () => false,
 );
 
-test('BLOCK-1 a file becomes one device for all pods, grows with its file, and is let go by the last', {
+test("BLOCK-1 all pods share a file's loop device, which grows with the file and is detached after the last pod", {
   skip: !hasLoops && 'this machine gives no loop devices',
 }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'block-'));

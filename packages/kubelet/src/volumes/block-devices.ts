@@ -9,7 +9,7 @@ import { VolumeError } from './volume-error.ts';
 export class BlockDevices {
   /** The kubelet's `--root-dir`. The devices of a pod are recorded below `pods/<uid>/volumeDevices`. */
   readonly #rootDir: string;
-  /** Looking for a file's device and making one must not overlap. */
+  /** Serializes looking up and creating a file's loop device. */
   readonly #turn = new Semaphore(1);
 
   constructor(rootDir: string) {
@@ -56,7 +56,7 @@ export class BlockDevices {
   }
 }
 
-/** Makes a file of this size, or lengthens it, so that it can be a device. It takes no space before it is written to. */
+/** Creates or extends a sparse file of this size, to back a device. */
 export async function growFile(path: string, bytes: number): Promise<void> {
   const info = await stat(path).catch(() => undefined);
   if (info === undefined) await writeFile(path, '', { mode: 0o600 });

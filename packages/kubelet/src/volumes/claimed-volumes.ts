@@ -16,15 +16,15 @@ export interface ClaimedVolumesOptions {
   readonly guard: HostPathGuard;
   readonly nfs: NfsVolumes;
   readonly localDevices: LocalDevices;
-  /** Folders behind claims of the lab's own classes. */
+  /** The folders for claims of the lab's built-in storage classes. */
   readonly labVolumes?: LabVolumes | undefined;
   /** Volumes of CSI drivers. */
   readonly csi?: () => DriverVolumes | undefined;
-  /** Absent: containers see no devices, as on a hollow node. */
+  /** Absent if containers get no block devices, as on a hollow node. */
   readonly devices?: BlockDevices | undefined;
 }
 
-/** Volumes that pods have by claims. */
+/** Sets up the volumes that pods use through PersistentVolumeClaims. */
 export class ClaimedVolumes {
   readonly #options: ClaimedVolumesOptions;
 

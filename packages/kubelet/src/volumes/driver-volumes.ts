@@ -5,7 +5,7 @@ import type { UsageFigures } from './volume-usage.ts';
 
 /** The volumes that CSI drivers provide. The optional part `csi` implements this. */
 export interface DriverVolumes {
-  /** The path of a volume that the pod defines itself, or has by the claim `bound`. Undefined if it is not a driver's. */
+  /** The path of an inline volume, or of the volume of the claim `bound`. Undefined if it is not a CSI volume. */
   setUp(pod: PodObject, volume: VolumeSpec, bound?: BoundClaim): Promise<string | undefined>;
   /** Undefined if no driver reports the volume's usage. */
   usage(podUid: string, volume: string): Promise<UsageFigures | undefined>;

@@ -77,7 +77,7 @@ export class LabVolumes {
     return folder;
   }
 
-  /** Removes devices of volumes of an earlier lab, whose nodes could not remove them. */
+  /** Detaches the loop devices that the nodes of an earlier lab left behind. */
   static async forgetDevices(): Promise<void> {
     await detachLoops((file) => LOST_DEVICE.test(file));
   }

@@ -11,7 +11,7 @@ const hasLoops = await access('/dev/loop-control').then(
   () => false,
 );
 
-test('an empty device gets a file system once, which all its pods see, and another one is kept', {
+test('an empty device is formatted once and shared by its pods, and an existing file system is kept', {
   skip: !hasLoops && 'this machine gives no loop devices',
 }, async () => {
   const root = await mkdtemp(join(tmpdir(), 'local-'));

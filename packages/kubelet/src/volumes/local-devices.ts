@@ -56,12 +56,12 @@ async function mountDevice(folder: string, source: LocalDevice): Promise<void> {
     if (error instanceof VolumeError) throw error;
     throw new VolumeError(`${path} cannot be mounted as ${fsType}: ${errorMessage(error)}`);
   } finally {
-    // The kernel lets go of a device in use when it is unmounted.
+    // The kernel detaches a busy device once it is unmounted.
     if (isFile) await runCommand('losetup', ['--detach', device]);
   }
 }
 
-/** Without questions, and without space that only root can use. */
+/** Options that disable prompts and the blocks reserved for root. */
 const QUIET: Readonly<Record<string, readonly string[]>> = {
   ext3: ['-F', '-m0'],
   ext4: ['-F', '-m0'],

@@ -10,7 +10,7 @@ const LOOP_MAJOR = 7;
 const ATTEMPTS_MAX = 5;
 const DEVICES = '/sys/block';
 
-/** The device that shows a file's content; it is made when there is none. */
+/** Returns the loop device for a file, and creates one if necessary. */
 export async function loopDevice(file: string): Promise<string> {
   try {
     const device = await loopOf(file);
@@ -32,7 +32,7 @@ export async function loopDevice(file: string): Promise<string> {
   }
 }
 
-/** The device that a file has. */
+/** The file's existing loop device. */
 export async function loopOf(file: string): Promise<string | undefined> {
   const listed = await runCommand('losetup', ['--noheadings', '--output', 'NAME', '--associated', file]);
   return listed.split('\n')[0]?.trim() || undefined;
@@ -43,7 +43,7 @@ export async function detachLoop(file: string): Promise<void> {
   if (device !== undefined) await runCommand('losetup', ['--detach', device]);
 }
 
-/** The folder of devices in a container has only those that were there when it began. */
+/** A container's /dev only has the devices that existed when it started. */
 async function makeNode(device: string): Promise<void> {
   const number = /\d+$/.exec(device)?.[0];
   if (!existsSync(device) && number !== undefined)

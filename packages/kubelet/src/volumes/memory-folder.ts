@@ -5,7 +5,7 @@ import { isMounted } from './pod-mounts.ts';
 
 const run = promisify(execFile);
 
-/** Creates a folder in memory, whose files are never written to a disk. */
+/** Mounts a tmpfs, whose files are never written to disk. */
 export async function mountMemory(folder: string, sizeBytes?: number): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   if (await isMounted(folder, 'tmpfs')) return;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
 
-test('MOUNT-1 what lies in a share’s folder is never removed, and a node without the tool names it', async () => {
+test("MOUNT-1 files in an NFS mount's folder are never removed, and a missing mount tool is reported", async () => {
   const root = await mkdtemp(join(tmpdir(), 'nfs-'));
   const path = process.env.PATH;
   try {
@@ -30,7 +30,7 @@ test('MOUNT-1 what lies in a share’s folder is never removed, and a node witho
   }
 });
 
-test('a node without mounts of its own gives a pod an empty folder in place of the share', async () => {
+test('a node without its own mount namespace gives a pod an empty folder instead of the NFS share', async () => {
   const root = await mkdtemp(join(tmpdir(), 'nfs-'));
   try {
     const volumes = new NfsVolumes(root, undefined);

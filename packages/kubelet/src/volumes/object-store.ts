@@ -10,7 +10,7 @@ interface Entry {
   readonly object: Promise<Stored | undefined>;
 }
 
-/** Pods that start together need the same objects, so a value of this age is used again. */
+/** Pods that start together need the same objects, so values are cached for this long. */
 export const FRESH_MS = 1_000;
 const ENTRIES_MAX = 500;
 

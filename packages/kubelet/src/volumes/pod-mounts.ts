@@ -5,7 +5,7 @@ import { runCommand } from '../network/commands.ts';
 /**
  * Folders of pods on which the kubelet itself mounts something, for one kind of volume.
  * Invariants
- *   MOUNT-1  nothing below a mount is ever removed: only an empty folder goes
+ *   MOUNT-1  nothing below a mount is ever removed: only empty folders are deleted
  */
 export class PodMounts {
   readonly #rootDir: string;

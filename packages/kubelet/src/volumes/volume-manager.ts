@@ -47,11 +47,11 @@ export interface VolumeManagerOptions {
   readonly labVolumes?: LabVolumes;
   /** Volumes of CSI drivers. */
   readonly csi?: () => DriverVolumes | undefined;
-  /** Absent: containers see no devices, as on a hollow node. */
+  /** Absent if containers get no block devices, as on a hollow node. */
   readonly devices?: BlockDevices | undefined;
   /**
-   * Whether the node has its own mount namespace, which ends with it. Otherwise nothing is mounted: secrets, volumes in memory and those
-   * of NFS servers are plain folders, and only the owner can access that of the secrets.
+   * Whether the node has its own mount namespace. If not, nothing is mounted: secret, tmpfs and NFS volumes are plain folders, and only the
+   * owner can access the folder for secrets.
    */
   readonly hasOwnMounts?: boolean;
   /** True if data from the API is only checked, and containers get no mounts. */
@@ -84,7 +84,7 @@ export class VolumeManager {
   readonly #nfs: NfsVolumes;
   readonly #localDevices: LocalDevices;
   readonly #claimed: ClaimedVolumes;
-  /** Where the volumes of running pods are, by the pods' uids. */
+  /** The volume paths of running pods, by pod uid. */
   readonly #paths = new Map<string, VolumePaths>();
 
   constructor(options: VolumeManagerOptions) {
@@ -210,7 +210,7 @@ export class VolumeManager {
     return mounts;
   }
 
-  /** A container's devices: those of its volumes that are no file systems. */
+  /** A container's raw block volumes. */
   devices(pod: PodObject, container: ContainerSpec, paths: VolumePaths): DeviceMapping[] {
     return (container.volumeDevices ?? []).map(({ name, devicePath }) => {
       const hostPath = paths.get(name);
@@ -383,7 +383,7 @@ async function subPathIn(volume: string, subPath: string): Promise<string> {
   }
   if (!contains(root, real)) throw new VolumeError(`subPath "${subPath}" must stay within its volume`);
   if (existing === path) return real;
-  // New folders get the mode of the volume's root, whatever the umask is.
+  // New folders get the mode of the volume's root, regardless of the umask.
   const mode = (await stat(root)).mode & 0o7777;
   for (const name of relative(existing, path).split('/')) {
     real = join(real, name);

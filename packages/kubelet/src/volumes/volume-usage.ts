@@ -2,7 +2,7 @@ import { stat, statfs } from 'node:fs/promises';
 
 /** The usage of a volume. A driver may only know some of the values. */
 export interface VolumeUsage {
-  /** As the pod calls it. */
+  /** The volume's name in the pod's spec. */
   readonly name: string;
   readonly claim?: string | undefined;
   readonly availableBytes?: number | undefined;
@@ -11,13 +11,13 @@ export interface VolumeUsage {
   readonly inodesFree?: number | undefined;
   readonly inodes?: number | undefined;
   readonly inodesUsed?: number | undefined;
-  /** Absent: its driver does not judge it. */
+  /** Absent if the driver does not report a volume condition. */
   readonly isAbnormal?: boolean | undefined;
 }
 
 export type UsageFigures = Omit<VolumeUsage, 'name' | 'claim'>;
 
-/** Of the disk below a folder; undefined for a device, which knows no files. */
+/** The usage of the file system that contains a folder. Undefined for a block device. */
 export async function diskFigures(path: string): Promise<UsageFigures | undefined> {
   try {
     if (!(await stat(path)).isDirectory()) return undefined;
@@ -31,6 +31,6 @@ export async function diskFigures(path: string): Promise<UsageFigures | undefine
       inodesUsed: files - ffree,
     };
   } catch {
-    return undefined; // not there yet, or not any more
+    return undefined; // the path does not exist
   }
 }

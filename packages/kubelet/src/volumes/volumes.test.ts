@@ -25,7 +25,7 @@ const payload = (files: Record<string, string>): Payload =>
   new Map(Object.entries(files).map(([path, text]) => [path, { content: Buffer.from(text), mode: 0o640 }]));
 
 describe('atomic writer', () => {
-  test('readers see the old or the new: names lead through one symlink that is swapped', async () => {
+  test('readers see either the old or the new files, because one symlink is swapped', async () => {
     const volume = join(folder, 'atomic');
     assert.equal(writeAtomically(volume, payload({ a: '1', 'dir/b': '2', gone: 'x' })), true);
     assert.equal(await readFile(join(volume, 'dir/b'), 'utf8'), '2');
@@ -39,7 +39,7 @@ describe('atomic writer', () => {
     assert.ok(!names.includes('gone') && !names.includes(first));
   });
 
-  test('VOL-1 a path that leaves the volume is refused', () => {
+  test('VOL-1 a path that escapes the volume is rejected', () => {
     for (const path of ['../x', '/etc/passwd', 'a/../../x', '', '..data']) {
       assert.throws(
         () => writeAtomically(join(folder, 'bad'), payload({ [path]: 'x' })),
@@ -51,7 +51,7 @@ describe('atomic writer', () => {
 });
 
 describe('hostPath', () => {
-  test('HOSTPATH-1 what belongs to the node is refused: itself, below, through .. and symlinks; above it is hidden', async () => {
+  test('HOSTPATH-1 protected paths are rejected, even through .. or symlinks, and are hidden when a parent is mounted', async () => {
     const own = join(folder, 'own');
     await mkdir(join(own, 'deep'), { recursive: true });
     await mkdir(join(folder, 'free'));
@@ -74,10 +74,10 @@ describe('hostPath', () => {
     assert.deepEqual(await guard.hiddenBelow(folder), [own]);
     assert.ok((await guard.hiddenBelow('/')).includes(own));
     assert.deepEqual(await guard.hiddenBelow(join(folder, 'free')), []);
-    assert.equal(await guard.resolve(join(folder, 'owner')), join(folder, 'owner')); // a name that only has the same beginning
+    assert.equal(await guard.resolve(join(folder, 'owner')), join(folder, 'owner')); // a name that only shares the prefix
   });
 
-  test('types are checked or made', async () => {
+  test('paths are checked or created according to their type', async () => {
     const guard = hostPathGuard([]);
     const file = join(folder, 'file');
     const made = join(folder, 'made/deep');
@@ -91,7 +91,7 @@ describe('hostPath', () => {
     await assert.rejects(setUp(file, 'Socket'), /socket file/);
   });
 
-  test('contains knows names that begin with dots', () => {
+  test('contains handles names that start with dots', () => {
     assert.equal(contains('/a', '/a/..b'), true);
     assert.equal(contains('/a', '/a/../b'), false);
     assert.equal(contains('/a/b', '/a/bc'), false);
@@ -150,7 +150,7 @@ describe('a pod’s volumes', () => {
     spec: { containers: [{ name: 'web' }], serviceAccountName: 'default', ...spec },
   });
 
-  test('a projected volume joins a token, a ConfigMap and fields, as every pod has one', async () => {
+  test('a projected volume combines a token, a ConfigMap and pod fields', async () => {
     client.seed(ConfigMap, {
       metadata: { name: 'kube-root-ca.crt', namespace: 'default' },
       data: { 'ca.crt': 'CA' },
@@ -219,7 +219,7 @@ describe('a pod’s volumes', () => {
     assert.equal(await readFile(join(paths.get('c') ?? '', 'a'), 'utf8'), 'two');
   });
 
-  test('an API server that hears of the binding a moment later is asked again', async () => {
+  test("a read is retried if the API server has not seen the pod's binding yet", async () => {
     client.seed(ConfigMap, { metadata: { name: 'c', namespace: 'default' }, data: { a: 'one' } });
     let refusals = 2;
     client.intercept(({ verb }) =>
@@ -232,7 +232,7 @@ describe('a pod’s volumes', () => {
     assert.equal(await readFile(join((await setUp).get('c') ?? '', 'a'), 'utf8'), 'one');
   });
 
-  test('what is missing is named with its volume; optional is empty', async () => {
+  test('a missing object is reported with its volume, and an optional one gives an empty volume', async () => {
     const missing = pod({ volumes: [{ name: 'v', configMap: { name: 'no' } }] });
     await assert.rejects(volumes.setUp(missing), {
       message: 'MountVolume.SetUp failed for volume "v" : configmap "no" not found',
@@ -285,7 +285,7 @@ describe('a pod’s volumes', () => {
     }
   });
 
-  test('VOL-2 a sub-path stays in its volume, symlinks followed', async () => {
+  test('VOL-2 a sub-path cannot escape its volume, even through symlinks', async () => {
     const wanted = pod({ volumes: [{ name: 'v', emptyDir: {} }] });
     const paths = await volumes.setUp(wanted);
     const volume = paths.get('v') ?? '';
@@ -303,7 +303,7 @@ describe('a pod’s volumes', () => {
     }
   });
 
-  test('a claim’s path is mounted: a local volume takes the pod’s group, a read-only claim stays read-only', async () => {
+  test("a claim's local volume gets the pod’s group, and a read-only claim is mounted read-only", async () => {
     const disk = join(folder, 'disk');
     await mkdir(disk);
     await writeFile(join(disk, 'old'), '', { mode: 0o600 });
@@ -342,7 +342,7 @@ describe('a pod’s volumes', () => {
     assert.equal((await stat(disk)).mode & 0o2070, 0o2070);
   });
 
-  test('HOSTPATH-1 a mounted root shows nothing of the node’s own', async () => {
+  test('HOSTPATH-1 mounting the root folder hides the node’s protected paths', async () => {
     const wanted = pod({ volumes: [{ name: 'host', hostPath: { path: folder } }] });
     const paths = await volumes.setUp(wanted);
     const container = { name: 'web', volumeMounts: [{ name: 'host', mountPath: '/host' }] };

@@ -1,6 +1,6 @@
 /**
- * The protocol of the page's only WebSocket. A watch, a followed log and a terminal are streams, each with a number that the page chooses.
- * The page sends JSON; the dashboard answers `<number> <kind> <text>`, so that the API's JSON is not encoded a second time.
+ * The protocol of the dashboard's single WebSocket. Each watch, followed log and terminal is a stream, with a number that the browser
+ * chooses. The browser sends JSON. The server responds with `<number> <kind> <text>`, so that the API's JSON is not encoded twice.
  */
 export type PageMessage =
   | { readonly id: number; readonly op: 'read'; readonly path: string; readonly accept?: string }
@@ -9,7 +9,7 @@ export type PageMessage =
   | { readonly id: number; readonly op: 'size'; readonly columns: number; readonly rows: number }
   | { readonly id: number; readonly op: 'end' };
 
-/** `open`: the stream has started; `data`: a piece of text; `end`: it is over, with a sentence that says why if there is a reason. */
+/** `open`: the stream has started. `data`: a chunk of text. `end`: the stream has ended, optionally with a reason. */
 export type StreamEvent = 'open' | 'data' | 'end';
 
 export const STREAMS_MAX = 100;
@@ -29,13 +29,13 @@ export function decodeEvent(message: string): { id: number; kind: StreamEvent; t
   };
 }
 
-/** Returns undefined for an invalid message, which the page never sends. */
+/** Returns undefined for an invalid message, which the dashboard never sends. */
 export function parsePageMessage(text: string): PageMessage | undefined {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    // Text that is not JSON does not come from the page.
+    // The dashboard only sends JSON.
     return undefined;
   }
   if (typeof value !== 'object' || value === null) return undefined;

@@ -1,7 +1,7 @@
-/** What the page and the command line both know about the demo, whose files are in the package's folder `demo/`. */
+/** Constants for the demo app that the dashboard and the CLI share. The demo's files are in this package's `demo/` folder. */
 export const DEMO_NAMESPACE = 'kubelab-demo';
 export const DEMO_HOST = 'demo.kubelab.localhost';
-/** Both apply the demo under one name, so that each can change what the other made. */
+/** Both apply the demo with the same field manager, so that each can update the other's objects. */
 export const DEMO_MANAGER = 'kubelab-demo';
 
 export const HOLLOW_DEMO =
@@ -14,7 +14,7 @@ export interface DemoObject {
   readonly metadata: { readonly name: string; readonly namespace?: string };
 }
 
-/** What the dashboard's server tells its page about the demo. */
+/** The information about the demo that the dashboard's server sends to the browser. */
 export interface DemoOffer {
   readonly objects: readonly DemoObject[];
   /** Absent if the lab serves no Ingresses to this machine. */

@@ -1,8 +1,8 @@
-/** What the page is told of a lesson. The tutor of `packages/learn` sends it, and the dashboard passes it on. */
+/** The state of a lesson. The tutor in `packages/learn` sends it, and the dashboard's server forwards it to the browser. */
 
 /** Streams with paths below this one go to the tutor, and not to the API. */
 export const LESSON_PATH = '/lesson/';
-/** The dashboard takes the tutor's WebSocket at this path, with an access key in this header. */
+/** The dashboard accepts the tutor's WebSocket at this path, with an access key in this header. */
 export const TUTOR_PATH = '/tutor';
 export const TUTOR_KEY_HEADER = 'x-kubelab-key';
 
@@ -54,7 +54,7 @@ export interface CurrentLesson {
   /** Changes whenever a lesson begins. */
   readonly round: string;
   readonly state: 'preparing' | 'ready' | 'interrupted';
-  /** What the lesson needs and the lab has not, one sentence each. */
+  /** One sentence for each feature that the lesson needs and the lab does not provide. */
   readonly lacks: readonly string[];
   readonly pages: readonly { readonly title: string; readonly isPassed: boolean }[];
   readonly pageIndex: number;

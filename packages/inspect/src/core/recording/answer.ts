@@ -1,4 +1,4 @@
-/** Answers the page's requests from a recording, as the dashboard's server would from a lab. Pure. */
+/** Answers the dashboard's requests from a recording, as its server would from a live lab. */
 import { humanDuration } from '@kubelab/api/age';
 import { parseFieldSelector } from '@kubelab/api/fields';
 import { parseLabelSelector } from '@kubelab/api/labels';
@@ -13,7 +13,7 @@ export interface RecordedAnswer {
   readonly body: unknown;
 }
 
-/** A request without an exact revision is about the end of the recording. */
+/** A request without an exact revision gets the state at the end of the recording. */
 export function answerFrom(replay: Replay, url: string, accept = ''): RecordedAnswer {
   const [path = '', search = ''] = url.split('?');
   try {

@@ -69,12 +69,12 @@ suite('cleaning', () => {
     'text that is nested very deeply': `${'['.repeat(20_000)}"${VALUE}"${']'.repeat(20_000)}`,
   };
   for (const [what, value] of Object.entries(cases))
-    test(`REC-1 ${what} is left out`, () => {
+    test(`REC-1 ${what} is removed`, () => {
       const text = JSON.stringify(new Cleaner([]).clean(value));
       assert.ok(text.includes(LEFT_OUT) && !text.includes(VALUE) && !text.includes(base64(VALUE)), text);
     });
 
-  test("REC-1 a Secret's value is left out wherever it was copied to", () => {
+  test("REC-1 a Secret's value is removed wherever it was copied to", () => {
     const cleaner = new Cleaner([secret({ a: base64(`${VALUE}\n`) })]);
     const copies = [
       `got ${VALUE}, twice ${VALUE}`,
@@ -130,7 +130,7 @@ suite('cleaning', () => {
     }
   });
 
-  test("REC-1 the copies that deployment tools keep in annotations lose the Secret's value", () => {
+  test("REC-1 a Secret's value is removed from the copies that deployment tools keep in annotations", () => {
     const copy = JSON.stringify({ data: { a: base64(VALUE) } });
     const annotations = {
       'kopf.zalando.org/last-handled-configuration': copy,
@@ -162,7 +162,7 @@ suite('cleaning', () => {
     });
   });
 
-  test('REC-1 a log keeps its lines and times, and loses lines of values, parts of values and wrapped base64', () => {
+  test('REC-1 a log keeps its lines and times, but partial values and wrapped base64 are removed', () => {
     const cleaner = knowing('first line\r\n  second line\n', 'DB_PASSWORD=inner-part\nPORT=1', VALUE);
     const wrapped = base64(`${'-'.repeat(50)}${VALUE}`).split(/(?<=^.{76})/);
     const logOf = (...lines: string[]) => lines.map((line) => `2020-01-01T00:00:00.5Z ${line}\n`).join('');
@@ -174,7 +174,7 @@ suite('cleaning', () => {
     );
   });
 
-  test('REC-1 a hex dump of a value is removed with its column of text, and other dumps stay', () => {
+  test('REC-1 a hex dump of a value is removed with its text column, and other dumps are kept', () => {
     const dumps = [
       // xxd, hexdump -C, hexdump and od -tx1.
       [
@@ -211,7 +211,7 @@ suite('cleaning', () => {
     }
   });
 
-  test('what is no secret stays as it is', () => {
+  test('data that is not secret is unchanged', () => {
     const pod = {
       metadata: { name: 'postgresql', ...applied({ a: 1 }) },
       spec: {
@@ -275,7 +275,7 @@ suite('cleaning', () => {
       assert.ok(!cleaner.clean(`!${part.repeat(100_000 / part.length)}!${VALUE}`).includes(VALUE), part);
   });
 
-  test('REC-1 thousands of values with a common beginning are removed from a long log', () => {
+  test('REC-1 thousands of values with a common prefix are removed from a long log', () => {
     const values = Array.from({ length: 5000 }, (_, index) => `the-same-beginning-${index}!`);
     const logOf = (words: string[]) =>
       words.map((word) => `request failed with ${word}\n`.repeat(5)).join('');

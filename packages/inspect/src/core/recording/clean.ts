@@ -1,6 +1,6 @@
 /**
- * Removes the values of Secrets, binary data and likely credentials from what a recording keeps. Pure.
- * docs/recording.md states the rules exactly.
+ * Removes the values of Secrets, binary data and likely credentials from what a recording keeps.
+ * docs/reference/recording.md states the rules exactly.
  * Invariants
  *   REC-1  a recording keeps only allowlisted fields of a Secret, and no copy of its values in any nesting of the known encodings
  */
@@ -24,7 +24,7 @@ const ONLY_TIME = new RegExp(`^${TIME}$`);
 const LEADING_TIME = new RegExp(`^${TIME} `);
 /** Smaller numbers are ports, counts and sizes. */
 const SECRET_NUMBER_MIN = 100_000;
-/** Anything nested deeper is removed unread. */
+/** Data that is nested more deeply is removed without being inspected. */
 const DEPTH_MAX = 200;
 
 export class Cleaner {
@@ -138,7 +138,7 @@ export class Cleaner {
     if (spans.length === 0) return text;
     let [kept, from] = ['', 0];
     for (const [start, end] of spans) {
-      // The base64 after `\n` seems to begin with the `n`, and a lone backslash would break the JSON around it.
+      // Base64 that follows `\n` appears to start with the `n`, and a leftover backslash would break the surrounding JSON.
       let cut = start;
       while (cut > from && bytes[cut - 1] === '\\') cut--;
       kept += bytes.slice(from, cut) + replace(bytes.slice(cut, end));

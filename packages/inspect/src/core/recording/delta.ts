@@ -1,4 +1,4 @@
-/** The difference between two JSON values. A recording stores each version of an object as its difference from the one before. Pure. */
+/** The difference between two JSON values. A recording stores each version of an object as its difference from the one before. */
 export type Delta =
   /** The new value. */
   | readonly [value: unknown]

@@ -1,9 +1,9 @@
-/** What one write has changed in an object, and who made it. Pure. */
+/** What one write has changed in an object, and who made it. */
 import { fieldOf, type Fields, isFields, keysOfBoth } from './delta.ts';
 import type { RecordedObject } from './format.ts';
 
 export interface Difference {
-  /** The names of fields, and in brackets those of the elements of lists: `status`, `conditions`, `[Ready]`. */
+  /** Field names, with the names of list items in brackets: `status`, `conditions`, `[Ready]`. */
   readonly path: readonly string[];
   /** Undefined for a field that was added, or removed. */
   readonly before: unknown;
@@ -18,7 +18,7 @@ export function differences(before: unknown, after: unknown, path: readonly stri
   return keys.flatMap((key) => differences(fieldOf(before, key), fieldOf(after, key), [...path, key]));
 }
 
-/** Conditions, containers and endpoints change their places, so they are compared by what they are called. */
+/** Conditions, containers and endpoints can be reordered, so they are compared by name. */
 function byName(list: readonly unknown[]): Fields {
   const names = list.map(
     (item) => fieldOf(item, 'name') ?? fieldOf(item, 'type') ?? fieldOf(fieldOf(item, 'targetRef'), 'name'),
@@ -42,8 +42,8 @@ interface Manager {
 }
 
 /**
- * The field manager that made the write, as the managed fields tell. Their times have whole seconds, so a manager that writes twice in a
- * second is known by owning a changed field. Deletions and bindings leave no entry, and a reset brings old ones back: they give undefined.
+ * The field manager that made the write, according to `managedFields`. Its timestamps have a resolution of one second, so a manager that
+ * writes twice in a second is identified by owning a changed field. Returns undefined for deletions, bindings and resets.
  */
 export function managerOf(
   before: RecordedObject | undefined,
@@ -64,7 +64,7 @@ export function managerOf(
   return timeMs - Date.parse(newest?.time ?? '') < ENTRY_AGE_MS_MAX ? newest?.manager : undefined;
 }
 
-/** The keys of a list's elements are not known here, so any element counts. */
+/** The keys of list items are not known here, so any item matches. */
 function owns(fields: unknown, [step, ...rest]: Difference['path']): boolean {
   if (!isFields(fields)) return false;
   if (step === undefined || Object.keys(fields).length === 0) return true;

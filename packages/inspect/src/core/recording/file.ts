@@ -1,16 +1,16 @@
-/** The file of a recording: the page with its script and styles, and the recording as compressed text in it. */
+/** A recording's file is the dashboard's HTML, script and styles, with the recording embedded as compressed text. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { decodeRecording, encodeRecording, newestHistory, newestLogs, type Recording } from './index.ts';
 
-/** Every recording begins so. */
+/** The start of every recording file. */
 export const RECORDING_HEAD = '<!doctype html><!-- kubelab recording -->';
-/** The recording is base64, so nothing that users have written can end this element. */
+/** The recording is base64, so user-supplied text cannot close this element. */
 export const DATA_START = '<script type="application/octet-stream" id="recording">';
 
-/** A browser has to hold the unpacked text as one string, and the objects beside it. */
+/** A browser has to hold both the unpacked text, as one string, and the parsed objects. */
 export const UNPACKED_CHARACTERS_MAX = 200_000_000;
 
-/** The text of the file, and what it holds. The oldest writes and log lines go until it has at most `bytesMax`. */
+/** Returns the file's text and the recording in it. The oldest writes and log lines are dropped until the file fits in `bytesMax`. */
 export function packRecording(
   template: string,
   whole: Recording,
@@ -38,7 +38,10 @@ export function packRecording(
   }
 }
 
-/** Shortens the larger of history and logs, by half at most, so that neither goes wholly for the other. Undefined if nothing can go. */
+/**
+ * Shrinks the larger of the history and the logs by at most half, so that neither displaces the other. Returns undefined if nothing is left
+ * to drop.
+ */
 function shortened(recording: Recording, share: number, logShare: number): Recording | undefined {
   const { history, logs, traces } = recording;
   const hasWrites = history.versions.some(({ revision }) => revision > history.first);

@@ -1,4 +1,4 @@
-/** What a recording holds, and the JSON text in which it is stored. Pure. */
+/** What a recording holds, and the JSON text in which it is stored. */
 import type { Member, Operation } from '../members.ts';
 import type { Meta } from '../objects.ts';
 import type { PlacementTable } from '../placement.ts';
@@ -10,18 +10,18 @@ export const FORMAT_VERSION = 1;
 export interface Recording {
   readonly lab: string;
   readonly driver: string;
-  /** All times are milliseconds since 1970. */
+  /** All times are milliseconds since the epoch. */
   readonly madeAtMs: number;
   /** The members as they were when the recording was made. */
   readonly members: readonly Member[];
-  /** What each running member of the store has said about its Raft group, by name. */
+  /** The Raft status of each running etcd member, by name. */
   readonly raft: Readonly<Record<string, unknown>>;
   readonly history: History;
   readonly faults: readonly RecordedFault[];
   readonly placements: readonly PlacementTable[];
   readonly traces: TraceData;
   readonly logs: readonly RecordedLog[];
-  /** One sentence for each thing that could not be read, or was dropped for its size. */
+  /** One sentence for each item that could not be read or was too large. */
   readonly missing: readonly string[];
 }
 
@@ -63,12 +63,12 @@ export interface Version {
   readonly cells?: readonly Cell[] | undefined;
 }
 
-/** A cell that shows an age keeps the time that it counts from, because its text depends on the moment shown. */
+/** A cell that shows an age stores its start time, because its text depends on the moment being viewed. */
 export type Cell = string | number | boolean | null | readonly [before: string, since: string, after: string];
 
 export interface RecordedFault {
   readonly atMs: number;
-  /** A reset names no members, and brings all back. */
+  /** A reset has no member names, and restores all members. */
   readonly operation: Operation | 'reset';
   readonly members: readonly string[];
 }

@@ -23,7 +23,7 @@ const KIND = {
 };
 const MAPS = '/k8s/api/v1/configmaps';
 
-/** Each write is a revision, from 2 on, and a second. A write without data deletes. */
+/** Each write advances the revision, starting at 2, and the time by one second. A write without data is a deletion. */
 function recordingOf(
   writes: readonly (readonly [name: string, data: unknown])[],
   rest: Partial<Recording> = {},
@@ -60,7 +60,7 @@ function dataAt(recording: Recording, revision: number, query = ''): unknown {
   return code === 200 ? Object.fromEntries(items.map(({ metadata, data }) => [metadata.name, data])) : code;
 }
 
-/** Few keys, so that two values have some in common. */
+/** Few keys are used, so that two values often share some. */
 const { value: values } = fc.letrec((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },
@@ -80,7 +80,7 @@ suite('a recording', () => {
     fc.assert(fc.property(anyJson, anyJson, holds), { numRuns: 2000 });
   });
 
-  test('REC-2 each revision lists what was written up to it, also after the oldest part has gone', () => {
+  test('REC-2 each revision lists the objects written up to it, even after old history has been dropped', () => {
     const write = fc.tuple(fc.constantFrom('x', 'y', 'z'), fc.option(anyJson, { nil: undefined, freq: 3 }));
     fc.assert(
       fc.property(fc.array(write, { maxLength: 20 }), fc.constantFrom(1, 0.5, 0), (writes, share) => {
@@ -124,11 +124,11 @@ suite('a recording', () => {
     ]);
   });
 
-  test('a newer format is refused', () => {
+  test('a newer format is rejected', () => {
     assert.throws(() => decodeRecording('{"version":2}'), /has format 2, and this kubelab reads format 1/);
   });
 
-  test('members are in the state in which the faults up to that time have left them', () => {
+  test("a member's state reflects the faults injected up to that time", () => {
     const faults = (['cut', 'kill', 'start'] as const).map((operation, atMs) => ({
       atMs,
       operation,
@@ -143,7 +143,7 @@ suite('a recording', () => {
     assert.deepEqual(states, ['running false', 'running true', 'down true', 'running true']);
   });
 
-  test('a difference names the elements of lists, and the manager that owns what has changed', () => {
+  test('a diff names list items, and the manager that owns each changed field', () => {
     const managedFields = [
       {
         manager: 'kubelet',
@@ -164,7 +164,7 @@ suite('a recording', () => {
     );
   });
 
-  test('past its size the oldest writes and lines go, and the file says so', () => {
+  test('the oldest writes and log lines are dropped at the size limit, and the file records that', () => {
     const noise = () => randomBytes(500).toString('hex');
     const writes = Array.from({ length: 1000 }, (_, index) => [`map-${index % 10}`, noise()] as const);
     const logs = [

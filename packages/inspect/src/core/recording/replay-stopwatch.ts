@@ -1,11 +1,11 @@
-/** Runs the page's stopwatch over a recording. Pure. */
+/** Runs the dashboard's stopwatch over a recording. */
 import { FAULTS } from '../members.ts';
 import { advance, type ClusterState, startStopwatch, type Stopwatch } from '../stopwatch.ts';
 import type { RecordedFault } from './format.ts';
 import type { Replay } from './replay.ts';
 
 const STEP_MS = 100;
-/** Kubernetes' own timings leave pods on a dead node for six minutes. */
+/** With Kubernetes' default timings, pods stay on a dead node for six minutes. */
 const GIVE_UP_MS = 10 * 60_000;
 
 /** The last fault of a single node up to that time. Other members' faults have no stages in the objects. */
@@ -22,7 +22,7 @@ export function lastNodeFault({ recording, startMs }: Replay, timeMs: number): R
   );
 }
 
-/** Each state of the stopwatch after the fault, with the time from which it holds. */
+/** Each state of the stopwatch after the fault, with the time at which it begins. */
 export function stopwatchAfter(replay: Replay, { atMs, operation, members: [member = ''] }: RecordedFault) {
   let state = { revision: 0, cluster: stateAt(replay, 0, member) };
   const clusterAt = (timeMs: number) => {
@@ -32,7 +32,7 @@ export function stopwatchAfter(replay: Replay, { atMs, operation, members: [memb
   };
   let watch = startStopwatch({ member, what: FAULTS[operation] ?? '', isNode: true }, clusterAt(atMs), atMs);
   const states: { fromMs: number; watch: Stopwatch }[] = [{ fromMs: atMs, watch }];
-  // Once the node is back or the lab is reset, new pods are no recovery from this fault.
+  // After the node is back or the lab is reset, new pods no longer count as recovery from this fault.
   const next = replay.recording.faults.find(
     (later) => later.atMs > atMs && (later.operation === 'reset' || later.members.includes(member)),
   );

@@ -1,5 +1,5 @@
 /**
- * Reads a recording at any of its revisions. Pure.
+ * Reads a recording at any of its revisions.
  * Invariants
  *   REC-2  at each revision a recording lists the objects that the API listed at exactly that revision
  */
@@ -9,7 +9,7 @@ import { actorOf } from '../trace/words.ts';
 import { differences, managerOf } from './differences.ts';
 import { type History, idOf, type RecordedObject, type Recording, type Version } from './format.ts';
 
-/** A version that is no deletion. */
+/** A version other than a deletion. */
 export type Present = Version & { readonly object: RecordedObject };
 
 const EFFECTS: Readonly<Record<Operation | 'reset', Partial<Member>>> = {
@@ -62,7 +62,7 @@ export class Replay {
       .filter((version): version is Present => version?.object !== undefined);
   }
 
-  /** The object as the API gives it. It is the same for each call, so that views see which objects have not changed. */
+  /** The object as the API would return it. The result is cached, so that views can detect unchanged objects by identity. */
   objectOf(version: Present): RecordedObject {
     const { object, revision } = version;
     const whole = this.#objects.get(version) ?? {
@@ -78,7 +78,7 @@ export class Replay {
     return lastUpTo(this.#byObject.get(idOf(version)) ?? [], 'revision', version.revision - 1);
   }
 
-  /** Most writes only say that a member is alive: renewed Leases, and heartbeats in the conditions of nodes. */
+  /** Most writes are only heartbeats: Lease renewals and updates of node conditions. */
   isHeartbeat(write: Version): boolean {
     const kind = this.history.kinds[write.kind]?.kind;
     if (kind !== 'Lease' && kind !== 'Node') return false;
@@ -104,14 +104,14 @@ export class Replay {
     return lastUpTo(this.writes, 'timeMs', timeMs)?.revision ?? this.history.first;
   }
 
-  /** The members as the faults had left them at that time. Their roles in the store are known for the end only. */
+  /** The state of the members at that time, derived from the faults. Their etcd roles are only known at the end of the recording. */
   membersAt(timeMs: number): Member[] {
     return this.recording.members.map(({ name, kind, state, isCut }) => {
       const own = this.recording.faults.filter(
         ({ members, operation }) => members.includes(name) || operation === 'reset',
       );
       const member: Member = { name, kind, state: 'running', isCut: false };
-      // A backup and a folder of Compose bring faults of an earlier lab with them, so the end says whether old ones have lasted.
+      // A backup or a Compose folder can contain faults of an earlier lab, so the final state decides whether old faults still apply.
       if (own.length > 0 && own.every(({ atMs }) => atMs < this.startMs)) return { ...member, state, isCut };
       for (const { atMs, operation } of own) if (atMs <= timeMs) Object.assign(member, EFFECTS[operation]);
       return member;
@@ -119,7 +119,7 @@ export class Replay {
   }
 }
 
-/** A binary search, because revisions and times never go back. */
+/** Uses a binary search, because revisions and times never decrease. */
 function lastUpTo(
   versions: readonly Version[],
   field: 'revision' | 'timeMs',

@@ -1,7 +1,7 @@
-/** Drops the oldest parts of a recording that is too large. Pure. */
+/** Drops the oldest parts of a recording that is too large. */
 import { type History, idOf, type RecordedLog } from './format.ts';
 
-/** Keeps this share of the writes, the newest. The objects stay exact at every revision that is left. */
+/** Keeps this fraction of the writes, dropping the oldest. The objects remain exact at every remaining revision. */
 export function newestHistory(history: History, share: number): History {
   const { versions } = history;
   const writes = versions.filter(({ revision }) => revision > history.first);
@@ -14,7 +14,7 @@ export function newestHistory(history: History, share: number): History {
   return { ...history, first, versions: [...kept, ...versions.slice(earlier.length)] };
 }
 
-/** Cuts the longest logs at their beginning, until about this share of all text is left. */
+/** Removes the start of the longest logs until about this fraction of the text is left. */
 export function newestLogs(logs: readonly RecordedLog[], share: number): RecordedLog[] {
   const lengths = logs.map(({ text }) => text.length).sort((a, b) => a - b);
   let room = lengths.reduce((sum, length) => sum + length, 0) * share;

@@ -1,16 +1,16 @@
-/** Makes the trace of one write from the steps of all API servers, for `kubelab trace` and the page. */
+/** Builds the trace of one write from the steps of all API servers, for `kubelab trace` and the dashboard. */
 import type { Reset, Step, TraceData } from './data.ts';
 import { STEP_FILES } from './files.ts';
 import { joinRemovals } from './removals.ts';
 import { actorOf, objectWords, timeWords, workWords, writeWords } from './words.ts';
 import { type Inference, type TraceSubject, UNKNOWN, type Write, Writes } from './writes.ts';
 
-/** One line of a trace. Times are of the wall clock. */
+/** One line of a trace. Times are wall-clock times. */
 export interface Span {
-  /** It is the same whenever the trace is made. */
+  /** Stable across builds of the same trace. */
   readonly id: string;
   readonly parent: string | undefined;
-  /** `admission`, `commit` and `watch` are the phases of the write that is their parent. */
+  /** `admission`, `commit` and `watch` are phases of their parent write. */
   readonly type: 'write' | 'work' | 'admission' | 'commit' | 'watch';
   readonly actor: string;
   readonly text: string;
@@ -24,11 +24,11 @@ export interface Span {
 }
 
 export interface Trace {
-  /** The revision of the write that is followed. */
+  /** The revision of the traced write. */
   readonly revision: number;
   /** False if only its revision is known. */
   readonly isKnown: boolean;
-  /** The write that has caused it in turn. */
+  /** The write that caused the traced one. */
   readonly cause?: { readonly revision: number; readonly text: string } | undefined;
   /** The revision of the same object's change before this one. */
   readonly previous?: number | undefined;
@@ -39,13 +39,13 @@ export interface Trace {
 }
 
 export interface TraceChoice {
-  /** The write to follow, instead of the last change. */
+  /** The write to trace, instead of the last change. */
   readonly revision?: number | undefined;
-  /** The last change up to this revision is followed. */
+  /** Trace the last change up to this revision. */
   readonly untilRevision?: number | undefined;
 }
 
-/** Undefined if nothing is known of such a write. */
+/** Returns undefined if no such write is known. */
 export function buildTrace(
   { steps: recorded, missing, resets = [] }: TraceData,
   subject: TraceSubject,
@@ -59,7 +59,7 @@ export function buildTrace(
       : writes.at(revisionOf(choice.revision));
   if (root === undefined) return undefined;
 
-  // Causes are older than their effects, so one pass in the order of revisions finds all. A step stands under the first of its causes.
+  // Causes are older than their effects, so one pass in revision order is enough. A step is placed under its first cause.
   const members = new Map<number, Write>([[root.revision, root]]);
   const effects: (readonly [Step, Write])[] = [];
   for (const step of [...writes.all, ...steps.filter(({ revision }) => revision === undefined)]) {
@@ -101,7 +101,7 @@ export function buildTrace(
 
 function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Writes): Span[] {
   const spans = new Map<string, Span>();
-  // A controller's writes of one pass name the same watch event, and work is sent again if its write was refused.
+  // All writes of one controller pass name the same watch event, and work is sent again if its write was rejected.
   const add = (span: Span) => spans.has(span.id) || spans.set(span.id, span);
   const refusalCounts = new Map<string, number>();
   for (const [step, cause] of effects) {
@@ -137,7 +137,7 @@ function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Wr
       });
     }
     if (step.verb === 'report') continue;
-    // A controller repeats a refused request for ever, so the first one stands for all.
+    // A controller retries a rejected request indefinitely, so only the first attempt is shown.
     const id =
       step.refusal === undefined ? idOf(step) : `${parent} ${actor} ${writeWords(step).text} ${step.refusal}`;
     if (step.refusal !== undefined) refusalCounts.set(id, (refusalCounts.get(id) ?? 0) + 1);
@@ -195,7 +195,7 @@ function unknownSpan(step: Write, atMs: number, reset: Reset | undefined): Span 
   return { id: idOf(step), parent: undefined, type: 'write', ...words, startMs: atMs, endMs: atMs, step };
 }
 
-/** Clocks of other machines may differ, and all count whole milliseconds, so a span is not let begin before its parent. */
+/** Clocks can differ between machines and only have millisecond resolution, so a span is never allowed to start before its parent. */
 function inOrderOfTime(spans: readonly Span[]): Span[] {
   const starts = new Map<string | undefined, number>();
   return spans

@@ -1,7 +1,7 @@
 import type { TraceStep } from '@kubelab/api/trace';
 
 export interface Step extends TraceStep {
-  /** The API server that has kept it. */
+  /** The API server that recorded the step. */
   readonly server: string;
   /** The index and the term of its entry in etcd's Raft log. */
   readonly raft?: readonly [number, number] | undefined;
@@ -16,16 +16,16 @@ export interface TraceData {
   readonly resets?: readonly Reset[] | undefined;
 }
 
-/** A reset writes directly to etcd, so its writes are only known by their revisions: those after the first, up to the second. */
+/** A reset writes directly to etcd, so only the revisions of its writes are known: from the first (exclusive) to the second (inclusive). */
 export interface Reset {
   readonly atMs: number;
   readonly revisions: readonly [after: number, last: number];
 }
 
-/** More than the rings of two API servers hold. */
+/** More than the ring buffers of two API servers can hold. */
 const STEPS_MAX = 50_000;
 
-/** Adds a later answer to an earlier one. */
+/** Merges a later response into an earlier one. */
 export function joinTraces(older: TraceData, newer: TraceData): TraceData {
   if (newer.cursor === older.cursor) return { ...newer, steps: older.steps };
   const byId = new Map(

@@ -1,4 +1,4 @@
-/** The source file that does each kind of step, from the root of the project. */
+/** The source file that implements each kind of step, relative to the project's root. */
 export const STEP_FILES = {
   create: 'packages/apiserver/src/registry/create.ts',
   update: 'packages/apiserver/src/registry/replace.ts',
@@ -27,7 +27,7 @@ export const STEP_FILES = {
   rules: 'packages/kube-proxy/src/proxy.ts',
 } as const;
 
-/** By the name of the controller. */
+/** Keyed by controller name. */
 const CONTROLLERS: Readonly<Record<string, string>> = {
   'attachdetach-controller': 'optional/csi/attach-detach/controller',
   'bootstrap-signer-controller': 'bootstrap-tokens/signer',

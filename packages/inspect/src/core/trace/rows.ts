@@ -1,4 +1,4 @@
-/** Lays a trace out as rows, for the terminal and the page. */
+/** Lays out a trace as rows, for the terminal and the dashboard. */
 import { plainText } from '../plain-text.ts';
 import type { Span, Trace } from './build.ts';
 import { timeWords } from './words.ts';
@@ -7,7 +7,7 @@ export interface Row {
   readonly span: Span;
   /** The branches to its left, such as `│ ├ `. */
   readonly branches: string;
-  /** What the line says about the span besides its text. */
+  /** Additional information about the span. */
   readonly remark: string;
 }
 
@@ -71,7 +71,7 @@ export function durationWords(ms: number): string {
   return ms < 600_000 ? `${(ms / 1000).toFixed(ms < 99_995 ? 2 : 0)} s` : `${Math.round(ms / 60_000)} min`;
 }
 
-/** From the first step to the end of the last. */
+/** The time from the start of the first step to the end of the last. */
 export function extentOf({ spans }: Trace): { readonly startMs: number; readonly lengthMs: number } {
   const startMs = spans[0]?.startMs ?? 0;
   return { startMs, lengthMs: spans.reduce((most, { endMs }) => Math.max(most, endMs - startMs), 0) };
@@ -99,7 +99,7 @@ export function summaryOf(trace: Trace): string {
   return `Revision ${trace.revision}${when} has caused ${effects}.`;
 }
 
-/** Names and errors are users' text, which must not move a terminal's cursor or begin a line. */
+/** Names and errors are user-supplied, so they must not be able to move the terminal's cursor or start a new line. */
 export function oneLine(text: string): string {
   return plainText(text.replace(/\s+/g, ' '));
 }

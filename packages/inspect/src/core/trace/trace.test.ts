@@ -96,7 +96,7 @@ test('the tree shows who did what and when, and users’ text stays on its line'
   assert.match(renderTrace(trace, true), /commits Raft index 17 .* \[packages\/etcd-lite\//);
 });
 
-test('TREE-1 writes at the same time stay apart, and a controller’s own write is the last choice for a parent', () => {
+test('TREE-1 concurrent writes are kept apart, and a controller’s own write is the last choice for a parent', () => {
   const steps = [
     write(10, 'create', 'deployment/web'),
     write(11, 'create', 'deployment/other', { atMs: 1100 }),
@@ -113,7 +113,7 @@ test('TREE-1 writes at the same time stay apart, and a controller’s own write 
   });
 });
 
-test('TREE-2 a header that names its own write or a later one makes no circle, and cannot pass for a controller', () => {
+test('TREE-2 a header that names its own or a later write creates no cycle, and cannot impersonate a controller', () => {
   const steps = [
     write(10, 'create', 'pod/a', by('job', 10, 11)),
     write(11, 'create', 'pod/b', { ...by('job', 10), user: 'eve' }),
@@ -122,7 +122,7 @@ test('TREE-2 a header that names its own write or a later one makes no circle, a
   assert.equal(traceOf(steps, 'pod/b')?.spans[0]?.actor, 'job (eve)');
 });
 
-test('the last change is no status and no consequence of an earlier one, also for an object that is gone', () => {
+test('the last change skips status updates and consequences of earlier changes, even for a deleted object', () => {
   const steps = [
     write(10, 'create', 'pod/web'),
     write(11, 'update', 'pod/web', { ...by('scheduler', 10), subresource: 'binding' }),
@@ -136,7 +136,7 @@ test('the last change is no status and no consequence of an earlier one, also fo
   assert.equal(traceOf(steps, 'pod/none'), undefined);
 });
 
-test('a change that no ring has is said to be missing, and no older one is shown in its place', () => {
+test('a change that is in no ring buffer is reported as missing, and no older one is shown instead', () => {
   const made = write(10, 'create', 'deployment/web', { generation: 1 });
   const live = (resourceVersion: string, generation: number) => ({
     uid: 'deployment/web',
@@ -153,13 +153,13 @@ test('a change that no ring has is said to be missing, and no older one is shown
   );
   assert.equal(traceOf([], 'deployment/web', live('22', 2))?.isKnown, false);
   assert.equal(traceOf([made], 'deployment/web', live('30', 2))?.revision, 30);
-  // With the same generation, the unknown write was a status.
+  // The generation is unchanged, so the unknown write was a status update.
   const known = traceOf([made, status(1)], 'deployment/web', live('22', 1));
   assert.equal(known?.revision, 10);
   assert.match(known.notes.join(), /Some later writes of these objects are missing/);
 });
 
-test('an operator’s writes are attached by object, owner or watch and say so, and a person’s writes are not', () => {
+test('an operator’s writes are linked by object, owner or watch and marked as inferred, and a user’s writes are not', () => {
   const operator = { user: 'system:serviceaccount:ops:sites', agent: 'manager' };
   const sent = (revision: number) =>
     write(revision, 'watch', 'site/one', {
@@ -199,7 +199,7 @@ test('an operator’s writes are attached by object, owner or watch and say so, 
   );
 });
 
-test('an operator’s own annotations and status are not the last change, and a person’s are', () => {
+test('a user’s annotations and status count as the last change, and an operator’s do not', () => {
   const kopf = { agent: 'kopf' };
   const steps = [
     write(10, 'create', 'thing/z'),
@@ -220,7 +220,7 @@ test('an operator’s own annotations and status are not the last change, and a 
   }
 });
 
-test('a write of a reset is the last change, and is named as such', () => {
+test('a write by a reset counts as the last change, and is labelled as a reset', () => {
   const steps = [write(10, 'create', 'deployment/web', { generation: 1 })];
   const data = { steps, missing: [], cursor: '', resets: [{ atMs: 5000, revisions: [20, 30] as const }] };
   const at = (resourceVersion?: string) =>
@@ -246,7 +246,7 @@ test('a chain of thousands of writes is continued at the left margin', () => {
   assert.ok(lines.every((line) => line.length < 20));
 });
 
-test('answers that overlap are joined without duplicates', () => {
+test('overlapping responses are merged without duplicates', () => {
   const [a, b, c] = [
     write(1, 'create', 'pod/a'),
     write(2, 'report', 'service/b', { revision: undefined }),
@@ -274,7 +274,7 @@ test('every file that a step names exists, and every controller is named with it
   );
 });
 
-test('the two writes that remove a pod are one step, which has the reactions to both', () => {
+test('the two writes that delete a pod form one step, which includes the reactions to both', () => {
   const steps = [
     write(10, 'update', 'pod/a', { change: 'mark', atMs: 1100 }),
     write(11, 'create', 'pod/b', by('replicaset', 10)),

@@ -1,4 +1,4 @@
-/** What a trace says about a step: who acts, what it does, and which file does that. */
+/** Describes a step in a trace: the actor, the action, and the source file that implements it. */
 import type { Work } from '@kubelab/api/trace';
 import type { Step } from './data.ts';
 import { CONTROLLER_FILES, STEP_FILES } from './files.ts';
@@ -11,7 +11,7 @@ export interface Words {
 const NODE_USER = 'system:node:';
 const CONTROLLER_USER = /^system:(kube-controller-manager$|serviceaccount:kube-system:)/;
 
-/** Anybody can send a note, so it only names one of kubelab's components if the authenticated user is that component's. */
+/** Any client can send a trace header, so a kubelab component is only named if the request was authenticated as that component. */
 function componentOf({
   user,
   note,
@@ -42,7 +42,7 @@ export function actorOf(step: Step): string {
   }
 }
 
-/** `pod/web-1`, as kubectl takes it. */
+/** `pod/web-1`, in kubectl's syntax. */
 export function objectWords({ kind, name }: Pick<Step, 'kind' | 'name'>): string {
   return name === '' ? `a ${kind.toLowerCase()}` : `${kind.toLowerCase()}/${name}`;
 }
@@ -70,7 +70,7 @@ function actionOf({ verb, subresource, change }: Step): string {
   return subresource === 'eviction' ? 'evicts' : 'updates';
 }
 
-/** For a client that is not kubelab's, it is the file of the API server that serves its request. */
+/** For a third-party client, this is the API server's file that handles the request. */
 function fileOf(step: Step): string {
   const { verb, subresource, change, note } = step;
   const component = componentOf(step);
@@ -87,7 +87,7 @@ function fileOf(step: Step): string {
   ];
 }
 
-/** The words before the detail, and the file. */
+/** The text that precedes the detail, and the source file. */
 const WORK = new Map<string, readonly [string, keyof typeof STEP_FILES]>([
   ['choice', ['chooses', 'choice']],
   ['sandbox', ['makes the sandbox', 'sandbox']],

@@ -3,7 +3,7 @@
  * Invariants
  *   TREE-1  a step is attached by the causes that it names, by what its object says, or by the revision that its writer was sent,
  *           and never by its time
- *   TREE-2  a cause is older than the write that names it, so no header can make a circle
+ *   TREE-2  a cause is older than the write that names it, so no header can create a cycle
  */
 import type { Reset, Step } from './data.ts';
 
@@ -28,24 +28,24 @@ export interface Write extends Step {
 }
 
 /**
- * How a write that names no cause is attached: to the last change of the object itself or of its owner, or to the custom resource that its
- * writer was sent last.
+ * How a write without a stated cause is linked: to the last change of the same object, to that of its owner, or to the custom resource that
+ * was most recently sent to the writer.
  */
 export type Inference = 'object' | 'owner' | 'watch';
 
 type Sent = Step & { readonly sent: number };
 
-/** The verb of a write of which only the revision is known, because a later one has replaced it or the object has it now. */
+/** The verb for a write that is only known by its revision, which was seen in a later write or in the current object. */
 export const UNKNOWN = 'unknown';
 
 export class Writes {
   /** Oldest first. */
   readonly all: readonly Write[];
   readonly #byRevision = new Map<number, Write>();
-  /** The writes that do not only follow from an earlier write of the same object. */
+  /** The writes that are not merely consequences of an earlier write to the same object. */
   readonly #changes = new Set<Write>();
   readonly #inferred = new Map<Step, { readonly revision: number; readonly by: Inference }>();
-  /** What the watches of each user have sent, oldest first. The JavaScript client watches under another agent than it writes. */
+  /** The watch events sent to each user, oldest first. The JavaScript client uses different user agents for watches and writes. */
   readonly #sent: ReadonlyMap<string, readonly Sent[]>;
   readonly #resets: readonly Reset[];
 
@@ -81,7 +81,7 @@ export class Writes {
     return this.#resets.findLast(({ revisions: [after, last] }) => revision > after && revision <= last);
   }
 
-  /** The revisions that have caused a step, the newest first. A controller is also woken by its own writes, which come last. */
+  /** The revisions that caused a step, newest first. A controller is also triggered by its own writes, which are listed last. */
   causesOf(step: Step): number[] {
     const inferred = this.#inferred.get(step);
     if (inferred !== undefined) return [inferred.revision];
@@ -94,7 +94,7 @@ export class Writes {
     return older.toSorted((a, b) => isOwn(a) - isOwn(b) || b - a);
   }
 
-  /** When the step's component got a revision, or when a server sent it to a writer that does not tell. */
+  /** When the step's component received a revision. For clients that do not report that, it is when the server sent the revision. */
   seenMs(step: Step, revision: number): number | undefined {
     if (step.note !== undefined) return step.note.causes.find((cause) => cause.revision === revision)?.seenMs;
     return this.#sent.get(step.user)?.find(({ sent }) => sent === revision)?.atMs;
@@ -104,7 +104,7 @@ export class Writes {
     return this.#inferred.get(step)?.by;
   }
 
-  /** The newest write of the object up to a revision that is no status, and does not follow from an earlier write of that object. */
+  /** The object's latest write up to a revision that is neither a status update nor a consequence of an earlier write to the object. */
   lastChange({ group, resource, namespace, name }: TraceSubject, untilRevision: number): Write | undefined {
     return this.all.findLast(
       (write) =>
@@ -136,9 +136,9 @@ export class Writes {
     this.#byRevision.set(revision, { ...object, verb: UNKNOWN, revision, user: '', server: '', atMs: 0 });
   }
 
-  /** TREE-1: only a write without a note is attached here, and its line says so. */
+  /** TREE-1: only writes without a trace header are linked by inference, and their lines are marked. */
   #infer(): void {
-    // Whoever creates dependents of an object or answers to it is its controller. Others who change a dependent act on their own.
+    // A client that creates an object's dependents or reacts to it counts as its controller. Other writers of a dependent are unrelated.
     const controllers = new Set<string>();
     const watchers = new Set(
       [...this.#sent.values()].flat().map((step) => `${writerOf(step)} ${this.at(step.sent)?.uid}`),
@@ -158,7 +158,7 @@ export class Writes {
     const lastChanges = new Map<string | undefined, Write>();
     const reacts = (write: Write) => {
       if (write.change !== 'metadata' || write.note !== undefined) return isReaction(write);
-      // People edit labels and annotations too, and a person who once removed a finalizer passes for a controller.
+      // Users also edit labels and annotations, and a user who once removed a finalizer looks like a controller.
       const last = lastChanges.get(write.uid);
       return (
         controls(write, write) &&
@@ -175,7 +175,7 @@ export class Writes {
       const sent = this.at(
         this.#sent.get(write.user)?.findLast((step) => step.sent < write.revision)?.sent ?? 0,
       );
-      // A test that changes the objects which its operator watches is often the same program.
+      // A test often runs in the same program as its operator, and changes the objects that the operator watches.
       return [
         sent !== undefined && sent.resource !== write.resource && controls(write, sent) ? sent : undefined,
         'watch',
@@ -218,7 +218,7 @@ function isEnd({ verb, change }: Step): boolean {
   return verb === 'delete' || change === 'mark';
 }
 
-/** An unknown write that has left the generation as it was is taken for a status. */
+/** An unknown write that did not change the generation is assumed to be a status update. */
 function mayBeChange({ generation }: Write, known: Write | undefined): boolean {
   if (known === undefined) return true;
   return generation === undefined ? known.generation === undefined : generation !== known.generation;

@@ -1,4 +1,4 @@
-/** Why the API server rejects the requests of a controller, as its error message tells. */
+/** Explains why the API server rejects a controller's requests, based on its error message. */
 import type { ValidatingWebhookConfiguration } from '@kubelab/api';
 import { because, type Explanation, type Facts, kubectl, kubectlIn } from './facts.ts';
 import { WEBHOOK_CONFIGURATIONS } from './kinds.ts';
@@ -21,7 +21,7 @@ export async function gatherRejected(message: string | undefined, look: Lookup):
   return { webhookConfiguration: undefined };
 }
 
-/** The step that gets past a webhook or policy, if the message names one. */
+/** The advice for a webhook or policy, if the message names one. */
 export function admissionStep(
   { webhookConfiguration }: Partial<Rejected>,
   message: string,

@@ -38,7 +38,7 @@ const RULES = new Map<string, Rules>([
   ['policy/PodDisruptionBudget', budgetRules],
 ]);
 
-/** These kinds have more to say about their deletion than which finalizers they have. */
+/** These kinds have their own rules for explaining a deletion. */
 const OWN_DELETION = new Set<Rules>([podRules, namespaceRules, definitionRules]);
 
 export function rulesFor({ group, kind }: Subject, { metadata }: AnyObject): Rules {

@@ -1,4 +1,4 @@
-/** Why one container of a pod is not ready. Pure. */
+/** Why one container of a pod is not ready. */
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { PATIENCE_MS } from './elapsed.ts';
@@ -83,7 +83,7 @@ export function whyEnded(
   if (end.reason === 'StartError' || end.reason === 'ContainerCannotRun')
     return because('start', `${who} cannot run its command.`, [ended], 'Correct `command`, or the image.');
   const kill = findEvent(own, ['Killing'], /failed (liveness|startup) probe/);
-  // Events that repeat are dropped after a while, so an older one counts too if the container was killed.
+  // Repeated events are eventually dropped, so an older event also counts if the container was killed.
   if (kill && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
     const probe = kill.message?.includes('liveness') === true ? 'Liveness' : 'Startup';
     const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
@@ -104,7 +104,7 @@ export function whyEnded(
   return because('crash', `${who} exited without an error, but is expected to keep running.`, [ended], next);
 }
 
-/** What the whole pod needs before any container is created. Only events report it. */
+/** Explains problems that block the whole pod before any container is created. They are only reported in events. */
 function whyNotCreated(facts: Facts<Pod>): Explanation | undefined {
   const needs: Readonly<Record<string, readonly [cause: string, what: string]>> = {
     FailedMount: ['volume', 'a volume cannot be mounted'],
@@ -112,7 +112,7 @@ function whyNotCreated(facts: Facts<Pod>): Explanation | undefined {
     FailedCreatePodSandBox: ['sandbox', 'its node cannot create its sandbox'],
     FailedPrepareDynamicResources: ['device', 'its devices cannot be prepared'],
   };
-  // A container that was created since shows that the trouble is over.
+  // If a container has been created since then, the problem is resolved.
   const event = findEvent(facts, [...Object.keys(needs), 'Created']);
   const [cause, what] = needs[event?.reason ?? ''] ?? [];
   if (cause === undefined) return undefined;

@@ -3,7 +3,7 @@ import type { AnyObject, Subject } from './facts.ts';
 import { CLAIMS, INGRESSES, type Kind, PODS, SERVICES, WORKLOADS } from './kinds.ts';
 import { type Lookup, subjectOf } from './rules.ts';
 
-/** The built-in kinds that operators create and that can be in trouble. Workloads come first, because they explain the others. */
+/** The built-in kinds that operators create and that can have problems. Workloads come first, because they explain the others. */
 const USUAL = [...WORKLOADS, PODS, CLAIMS, SERVICES, INGRESSES];
 
 function isBuiltIn({ group }: Kind): boolean {
@@ -11,8 +11,8 @@ function isBuiltIn({ group }: Kind): boolean {
 }
 
 /**
- * The API has no index of owners, so this lists each kind. With `likely`, a built-in object's dependents are only sought among the usual
- * kinds, and a custom resource's also among other custom resources, autoscalers, budgets and volumes.
+ * The API has no index of owners, so this lists each kind. With `likely`, only the usual kinds are searched for a built-in object. For a
+ * custom resource, other custom resources, autoscalers, budgets and volumes are searched too.
  */
 export async function dependentsOf(
   owner: AnyObject,

@@ -1,4 +1,4 @@
-/** What evicted or terminated a pod, and why. Pure. */
+/** What evicted or terminated a pod, and why. */
 import type { Pod } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
 import { because, eventText, type Explanation, type Facts, findEvent, said } from './facts.ts';
@@ -101,7 +101,7 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
 export function whyEvicted(facts: Facts<Pod>): Explanation | undefined {
   const { status, metadata } = facts.object ?? {};
   const disruption = getCondition(status?.conditions, 'DisruptionTarget');
-  // An eviction that was called off leaves its event behind, so events only count for a pod that is being deleted.
+  // A cancelled eviction leaves its event behind, so events only count for a pod that is being deleted.
   const isGoing = facts.isGone || metadata?.deletionTimestamp !== undefined;
   const reasons = [
     'Evicted',

@@ -26,7 +26,7 @@ import { diagnose, explain, renderExplanation } from './explain.ts';
 import type { Facts } from './facts.ts';
 import { NODES, PODS } from './kinds.ts';
 
-/** The pods and events here are a kubelet's own. Troubles that need containers or controllers are in tests/why.long.test.ts. */
+/** These tests use pods and events from a real kubelet. Cases that need containers or controllers are in tests/why.long.test.ts. */
 suite('why a pod does not run', () => {
   let node: TestKubelet;
   const runtime = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });
@@ -72,7 +72,7 @@ suite('why a pod does not run', () => {
     return answers(words[0], /^$/);
   };
 
-  test('what a container lacks is named, with the step that provides it', async () => {
+  test('names what a container is missing, and the step that provides it', async () => {
     await node.client.create(ConfigMap, { metadata: { name: 'few', namespace: 'default' }, data: {} });
     const env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'few', key: 'a' } } }];
     const cases = [
@@ -145,7 +145,7 @@ suite('why a pod does not run', () => {
       await eventually('its event', () => factsOf(name).events.some(({ reason }) => reason === 'Evicted'));
       assert.match(textOf({ ...factsOf(name), object: undefined, isGone: true }), wanted);
     }
-    // The next steps. With a request or a priority, a pod that uses less is evicted in its place.
+    // Follow the advice: with a request or a priority, the pod survives and one that uses less is evicted instead.
     const requesting = (name: string) => testPod('big', {}, { resources: { requests: { [name]: '1Ki' } } });
     const steps = [
       ['memory.available', requesting('memory')],
@@ -207,7 +207,7 @@ suite('why a pod does not run', () => {
     assert.equal(at('02:30:00', {}), '');
   });
 
-  test('a pod that has preempted others waits for them, and is not told to change', async () => {
+  test('a pod that has preempted others is reported as waiting for them, without advice to change it', async () => {
     const pod = await run('urgent');
     const status = { nominatedNodeName: 'node-1', conditions: [{ type: 'PodScheduled', status: 'False' }] };
     const object = { ...pod, spec: { containers: pod.spec.containers }, status };
@@ -233,7 +233,7 @@ suite('why a pod does not run', () => {
     assert.equal(diagnose({ ...facts, object: healthy }).outcome, 'healthy');
   });
 
-  test('an answer has two sentences at most, however many objects lie between', () => {
+  test('an answer has at most two sentences, however long the chain of objects is', () => {
     const about = (kind: string, group: string, object: object | undefined, awaited?: Facts): Facts => ({
       ...factsOf('none'),
       subject: { ...PODS, group, kind, namespace: 'default', name: 'x' },
@@ -277,7 +277,7 @@ suite('why a pod does not run', () => {
     await recreate('leaving');
   });
 
-  test('a pod that was evicted by the taint of a device stays with a toleration, or without the taint', async (t) => {
+  test('a pod evicted by a device taint gets the advice to add a toleration or remove the taint', async (t) => {
     const causeOfEviction = async (taints: DeviceTaint[], tolerations: DeviceToleration[]) => {
       const { client, events, quiet, stop } = await startHarness((deps) => [
         deviceTaintEvictionController(deps, { withRules: false }),
@@ -318,7 +318,7 @@ suite('why a pod does not run', () => {
   });
 
   // Last, because it replaces the kubelet.
-  test('a pod that ended with its node runs again when the node is started and the pod is recreated', async () => {
+  test('a pod that failed with its node gets the advice to start the node and recreate the pod', async () => {
     await node.stop();
     node = await startTestKubelet();
     await run('victim');

@@ -1,4 +1,4 @@
-/** The answer of `kubelab why` and of the dashboard. Pure. */
+/** Produces the answer for `kubelab why` and the dashboard. */
 import type { Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { plainText } from '../plain-text.ts';

@@ -1,7 +1,7 @@
 import type { Event, Node, ObjectMeta } from '@kubelab/api';
 import type { Condition } from '../objects.ts';
 
-/** What a question is about. */
+/** The object to explain. */
 export interface Subject {
   /** Empty for the core group. */
   readonly group: string;
@@ -16,7 +16,7 @@ export interface AnyObject {
   readonly metadata: ObjectMeta;
 }
 
-/** What an explanation is made from. The rules of each kind add the related objects that they need. */
+/** The input for an explanation. The rules of each kind add the related objects that they need. */
 export interface Facts<T = AnyObject> {
   readonly subject: Subject;
   readonly nowMs: number;
@@ -44,9 +44,9 @@ export interface Explanation {
   readonly cause: string;
   /** One or two sentences. */
   readonly answer: string;
-  /** What the cluster's components have written, in their words. */
+  /** Messages quoted from the cluster's components. */
   readonly evidence: readonly string[];
-  /** If the answer leads through another object: its sentence about the object asked for, and that about the cause. */
+  /** If the cause is in another object: the sentence about the subject, and the sentence about the cause. */
   readonly sentences?: readonly [waits: string, cause: string];
   readonly next: string;
   /** Set if `next` advises waiting: what to do instead when the object has not changed for a long time. May be empty. */
@@ -61,7 +61,7 @@ export interface Clear {
   /** `unknown` if the rules cannot tell whether the object works. */
   readonly outcome: 'healthy' | 'unknown';
   readonly summary: string;
-  /** What was examined, as a list in words. */
+  /** A readable list of what was examined. */
   readonly examined: string;
 }
 
@@ -104,7 +104,7 @@ export function because(
   return { cause, answer, evidence: evidence.filter((line) => line !== undefined), ...advice };
 }
 
-/** The explanation of the object that is waited for, behind a sentence about the one that waits. Objects in between become evidence. */
+/** Prefixes the explanation of an awaited object with a sentence about the waiting one. Intermediate objects become evidence. */
 export function through(
   sentence: string,
   inner: Explanation,
@@ -115,7 +115,7 @@ export function through(
   return { ...because(inner.cause, `${sentence} ${cause}`, all, inner.next), sentences: [sentence, cause] };
 }
 
-/** The newest event with one of these reasons, and with such a message. */
+/** The newest event that has one of these reasons and a matching message. */
 export function findEvent({ events }: Facts, reasons: readonly string[], message = /^/): Event | undefined {
   return events.find((event) => reasons.includes(event.reason ?? '') && message.test(event.message ?? ''));
 }
@@ -172,7 +172,7 @@ export function title({ subject }: Facts): string {
   return `${subject.kind} ${subject.name}`;
 }
 
-/** A command for the subject's namespace, in backticks. A shell takes each word as it is. */
+/** A shell-quoted kubectl command for the subject's namespace, in backticks. */
 export function kubectl({ subject }: Facts, ...words: string[]): string {
   return kubectlIn(subject.namespace, ...words);
 }
@@ -189,7 +189,7 @@ export function shellWords(...all: string[]): string {
   return quoted.join(' ');
 }
 
-/** `deployments.apps/web`, as kubectl takes it. */
+/** `deployments.apps/web`, in kubectl's syntax. */
 export function address({ subject: { resource, group, name } }: Facts): string {
   return `${resource}${group === '' ? '' : `.${group}`}/${name}`;
 }

@@ -72,7 +72,7 @@ suite('WHY-2 advice that can destroy data', () => {
   };
   const RETAIN_FIRST = /Next: [^`]*destroyed[^`]*`kubectl patch pv\/v [^`]*"Retain"/;
 
-  test('a bound volume that was deleted still works, and the first command keeps its data', async () => {
+  test('a deleted bound volume still works, and the first suggested command keeps its data', async () => {
     const deleted = volume('Delete', leaving('kubernetes.io/pv-protection'));
     for (const answer of [await ask([claim(), deleted]), await ask([deleted, claim()])]) {
       assert.match(answer, /^finalizer: .*pods can use it as before/);
@@ -149,7 +149,7 @@ suite('NetworkPolicies', () => {
   const from = (peer: object) => ({ ingress: [{ from: [peer] }] });
   const to = (port: object) => ({ ingress: [{ ports: [port] }] });
 
-  test('a Service and its Ingress are judged by the rules for the target port', async () => {
+  test('a Service and its Ingress are checked against the rules for the target port', async () => {
     for (const [spec, ...wanted] of [
       [{}, BLOCKED, BLOCKED],
       [{ ingress: [{}] }, 'healthy', 'healthy'],

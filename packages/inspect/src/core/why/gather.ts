@@ -1,4 +1,4 @@
-/** Reads the facts about an object through a function of the caller. The rules of its kind say which related objects they need. */
+/** Collects the facts about an object with the caller's read function. The rules for its kind decide which related objects are read. */
 import type { Event, Lease, Pod } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import { isMemberPod, isPodReady } from '@kubelab/api/pods';
@@ -145,11 +145,11 @@ function listPath(kind: Kind, namespace: string | undefined, query: Record<strin
   return `${pathOf(kind, namespace)}?${new URLSearchParams(query).toString()}`;
 }
 
-/** The newest first. If several objects have had this name, only the last one's. */
+/** Newest first. If several objects have had this name, only the events of the latest are returned. */
 async function eventsOf(look: Lookup, object: AnyObject | undefined): Promise<Event[]> {
   const { kind, name } = look.subject;
   const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name.replace(/[\\,=]/g, '\\$&')}`;
-  // Times have whole seconds, so the order of writing decides among events of the same second.
+  // Timestamps have a resolution of one second, so ties are broken by the order of the writes.
   const found = (await look.list<Event>(EVENTS, { fieldSelector })).toSorted(
     (a, b) =>
       timeOf(b) - timeOf(a) || Number(b.metadata.resourceVersion) - Number(a.metadata.resourceVersion),
@@ -159,7 +159,7 @@ async function eventsOf(look: Lookup, object: AnyObject | undefined): Promise<Ev
   return found.filter(({ involvedObject }) => [undefined, uid, name].includes(involvedObject.uid));
 }
 
-/** A lab shows its own controller managers as pods. Upstream's is only known by its Lease. */
+/** A lab shows its own controller managers as pods. An upstream controller manager is only visible through its Lease. */
 async function whyNoController(look: Lookup, nowMs: number): Promise<Explanation | undefined> {
   const system = look.in('kube-system');
   const pods = (await system.list<Pod>(PODS, { labelSelector: 'component=kube-controller-manager' })).filter(

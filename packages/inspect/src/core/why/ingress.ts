@@ -46,7 +46,7 @@ function isClassOf({ metadata, spec }: Ingress, one: IngressClass): boolean {
     : nameOf(one) === name;
 }
 
-/** Policies see the lab's own controller as a pod in kube-system. The pods of other controllers are not known. */
+/** For NetworkPolicies, the lab's own controller counts as a pod in kube-system. The pods of other controllers are unknown. */
 async function checkBackendPolicies(ingress: Ingress, classes: readonly IngressClass[], look: Lookup) {
   const isOwn = classes.some((one) => isClassOf(ingress, one) && one.spec?.controller === OWN_CONTROLLER);
   const client: Client | undefined = isOwn

@@ -200,7 +200,7 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
   },
 };
 
-/** Allows for the controller's write of the status, and for the clock of a browser. */
+/** Allows for the controller's status update, and for a browser's clock skew. */
 const START_SLACK_MS = 5000;
 
 /** The controller ignores a time whose deadline has passed, and mostly writes no event about it, so the schedule is checked here. */

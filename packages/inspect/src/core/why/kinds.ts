@@ -1,4 +1,4 @@
-/** Kinds of objects: their API paths, and the words that kubectl accepts for them. */
+/** Kinds of objects, their API paths, and the names that kubectl accepts for them. */
 import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
 import type { Subject } from './facts.ts';
 
@@ -67,12 +67,12 @@ export function pathOf({ group, version, resource }: Kind, namespace: string | u
   return `${group === '' ? '/api' : `/apis/${group}`}/${version}${within}/${resource}`;
 }
 
-/** The kind that kubectl would take a word for: `deploy`, `Deployment`, `deployments.apps` or `deployments.v1.apps`. */
+/** Resolves a name as kubectl would: `deploy`, `Deployment`, `deployments.apps` or `deployments.v1.apps`. */
 export async function findKind(read: Read, word: string): Promise<FoundKind | undefined> {
   return kindNamed((await discoverResources(read)).allVersions, word);
 }
 
-/** The result has the kind's best version even if the word names another one, because all versions show the same objects. */
+/** The result has the kind's preferred version even if another is named, because all versions show the same objects. */
 export function kindNamed(allVersions: readonly DiscoveredResource[], word: string): FoundKind | undefined {
   const [wanted = '', ...rest] = word.toLowerCase().split('.');
   const suffix = rest.join('.');

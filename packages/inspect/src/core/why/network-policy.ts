@@ -11,7 +11,7 @@ type ServicePort = NonNullable<NonNullable<Service['spec']>['ports']>[number];
 type Rule = NonNullable<NetworkPolicy['spec']['ingress']>[number];
 type Labels = Readonly<Record<string, string>>;
 
-/** Where connections come from, as policies see it. */
+/** The source of a connection, as seen by NetworkPolicies. */
 export interface Client {
   readonly description: string;
   readonly namespace: string;

@@ -126,7 +126,7 @@ export function memberOf({ metadata }: Pod): string {
   return metadata.annotations?.['kubelab.dev/member'] ?? metadata.name;
 }
 
-/** Allows for a late renewal, and for the clock of a browser. */
+/** Allows for a late renewal, and for a browser's clock skew. */
 const LEASE_SLACK_MS = 5000;
 
 export function hasExpired(lease: Lease | undefined, nowMs: number): boolean {

@@ -39,7 +39,7 @@ test('a condition is a problem or not depending on its polarity', async () => {
     for (const status of ['True', 'False']) assert.equal(await ask(having(type, status)), 'unknown', type);
 });
 
-test('Warning events count until the object becomes ready, and a stale status until it is observed', async () => {
+test('Warning events matter until the object is ready, and a stale status until the new generation is observed', async () => {
   const events = [
     { metadata: {}, involvedObject: { uid: 'u' }, type: 'Warning', lastTimestamp: '2026-01-01T00:00:00Z' },
   ];
@@ -50,7 +50,7 @@ test('Warning events count until the object becomes ready, and a stale status un
   assert.equal(await ask({ observedGeneration: 2 }), 'unknown');
 });
 
-test('WHY-1 a status of any shape is never called healthy', async () => {
+test('WHY-1 an arbitrary status is never reported as healthy', async () => {
   for (const status of [
     undefined,
     null,

@@ -1,4 +1,4 @@
-/** What can be said of a kind without rules of its own, such as a custom resource. It is never called healthy. */
+/** Generic rules for kinds without their own, such as custom resources. They never report an object as healthy. */
 import type { Condition } from '../objects.ts';
 import { dependentsOf } from './dependents.ts';
 import {
@@ -33,7 +33,7 @@ const FAILURE = /Fail|Error|Exceeded|Timeout|Invalid|Degraded|Crash|Unhealthy/i;
 const EVIDENCE_MAX = 5;
 
 export function isBad({ type, status, reason = '' }: Condition): boolean {
-  // `NoErrors` turns the meaning around again.
+  // A prefix as in `NoErrors` inverts the meaning.
   if (NEGATIVE.some((words) => words.test(type)))
     return status === (/^No[A-Z]/.test(type) ? 'False' : 'True');
   if (NEUTRAL.test(type) && type !== 'Running')

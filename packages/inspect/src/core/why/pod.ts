@@ -36,7 +36,7 @@ import { hasFinished, lossWarning } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 import { gatherUnscheduled, type Unscheduled, whyUnscheduled } from './scheduling.ts';
 
-/** A container that was restarted within this time is explained although it runs: in a crash loop it does so now and then. */
+/** A running container that restarted within this time is still explained, because a crash-looping container runs intermittently. */
 const RECENT_MS = 10 * 60_000;
 
 interface Owner extends AnyObject {
@@ -51,7 +51,7 @@ interface Owner extends AnyObject {
 interface Related extends Unscheduled {
   /** Only read for a pod that is not ready. */
   owner: Owner | undefined;
-  /** The read of the node has failed, so it may well exist. */
+  /** Reading the node failed, so it may still exist. */
   isNodeUnread: boolean;
   policies: readonly NetworkPolicy[] | undefined;
 }
@@ -153,7 +153,7 @@ function whyPod(facts: Known<Pod, Related>, awaited?: Explanation): Finding {
   if (silent !== undefined) return silent;
   const all = [...init, ...regular];
   const unready = all.filter(({ ready }) => !ready).map((status) => whyContainer(facts, status));
-  // In a pod that is not restarted, a container may well have exited without an error.
+  // In a pod that is never restarted, it is normal for a container to have exited successfully.
   const failed = all.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
   if (phase === 'Failed' && failed?.state?.terminated)
     return whyEnded(facts, failed, failed.state.terminated);
@@ -236,19 +236,19 @@ function whyTerminating(facts: Known<Pod, Related>, awaited?: Explanation): Find
       since,
     );
   const answer = `${title(facts)} is being deleted, and its containers have ${seconds} s to exit.`;
-  // While a pod terminates normally, the question is what has evicted it.
+  // If a pod is terminating normally, explain what evicted it.
   return (
     whyEvicted(facts) ??
     because('ending', answer, [since], wait('A program that exits on SIGTERM stops sooner.'))
   );
 }
 
-/** Undefined for a pod of which nothing is known. */
+/** Returns undefined if nothing is known about the pod. */
 export function whyGone(facts: Facts<Pod>): Explanation | undefined {
   const { object: pod, events } = facts;
   const evicted = whyEvicted(facts);
   if (evicted !== undefined || events.length === 0) return evicted;
-  // A pod is often deleted because it does not run. Containers that the deletion itself has stopped say nothing about that.
+  // A pod is often deleted because it was failing. Containers that the deletion itself stopped are irrelevant to that.
   const statuses = [...(pod?.status?.initContainerStatuses ?? []), ...(pod?.status?.containerStatuses ?? [])];
   const trouble = statuses
     .filter(
@@ -263,7 +263,7 @@ export function whyGone(facts: Facts<Pod>): Explanation | undefined {
     owner === undefined
       ? 'Recreate it if you need it. Only the pods of a workload are replaced automatically.'
       : `${kubectl(facts, 'describe', owner.kind, owner.name)} shows whether its owner deleted or replaced it.`;
-  // Only a state in which the pod was being deleted shows that this was not an eviction.
+  // An eviction can only be ruled out if the last known state is from during the deletion.
   const answer =
     pod?.metadata.deletionTimestamp === undefined
       ? `${title(facts)} no longer exists. No event reports an eviction, and the cause is unknown.`

@@ -36,7 +36,7 @@ export function inTrouble(pods: readonly Pod[]): string | undefined {
     .toSorted((a, b) => Number(isActive(b)) - Number(isActive(a)) || newestFirst(a, b))[0]?.metadata.name;
 }
 
-/** The name of the pod that has restarted most, if that was more than once. A pod in a crash loop is ready now and then. */
+/** The name of the pod with the most restarts, if it has more than one. A crash-looping pod is intermittently ready. */
 export function mostRestarted(pods: readonly Pod[]): string | undefined {
   const restarts = ({ status }: Pod) =>
     Math.max(0, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount));

@@ -136,7 +136,7 @@ export const rolloutRules: Rules<Workload, Related> = {
   },
 };
 
-/** The numbers of a workload's pods, and whether they are as wanted. */
+/** A workload's pod counts, and whether they match the desired state. */
 function progressOf(kind: string, { metadata, spec, status = {} }: Workload) {
   const wanted = status.desiredNumberScheduled ?? spec.replicas ?? 0;
   const present = status.currentNumberScheduled ?? status.replicas ?? 0;

@@ -1,9 +1,9 @@
-/** What the rules of a kind consist of. `all-rules.ts` lists them. */
+/** The interface for the rules of a kind. `all-rules.ts` lists the implementations. */
 import type { DiscoveredResource } from '@kubelab/api/discovery';
 import type { AnyObject, Explanation, Facts, Finding, Subject } from './facts.ts';
 import type { Kind } from './kinds.ts';
 
-/** Reads the cluster. Objects are looked up in the subject's namespace, and `cluster` is for all other places. */
+/** Reads the cluster. Objects are looked up in the subject's namespace, and `cluster` reads outside it. */
 export interface Lookup {
   readonly subject: Subject;
   /** False for an object that is examined because another one waits for it. */

@@ -85,7 +85,7 @@ export const serviceRules: Rules<Service, Related> = {
 
 /** Whether each port of the Service has a ready endpoint. */
 function isServed({ spec }: Service, slices: readonly EndpointSlice[], pods: readonly Pod[] = []): boolean {
-  // With this setting, an endpoint is marked ready whatever the state of its pod.
+  // With this setting, an endpoint is marked ready regardless of its pod's state.
   if (spec?.publishNotReadyAddresses === true && pods.length > 0 && !pods.some(isPodReady)) return false;
   const ready = slices.filter(({ endpoints }) => endpoints?.some((endpoint) => isEndpointReady(endpoint)));
   const names = new Set(ready.flatMap(({ ports }) => ports ?? []).map(({ name = '' }) => name));

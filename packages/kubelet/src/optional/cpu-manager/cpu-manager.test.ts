@@ -29,7 +29,7 @@ function pod(uid: string, cpu: string): PodObject {
   };
 }
 
-test('a pod gets CPUs for itself, and running containers leave them', async (t) => {
+test('a pod gets exclusive CPUs, and running containers are moved off them', async (t) => {
   const cpus: Record<string, string> = {};
   class Runtime extends HollowRuntime {
     async updateContainerCpus(id: string, list: string): Promise<void> {
@@ -101,7 +101,7 @@ test('a pod gets CPUs for itself, and running containers leave them', async (t) 
   await assert.rejects(start(), /doesn't match with CPUs in state "0-7"/);
 });
 
-test('flags that cannot work are refused', async () => {
+test('invalid flags are rejected', async () => {
   const cases: [RegExp, Partial<KubeletFlags>][] = [
     [/"exclusive" must be one of none, static/, { 'cpu-manager-policy': 'exclusive' }],
     [/unknown CPU Manager Policy option: "fast"/, { 'cpu-manager-policy-options': ['fast=true'] }],

@@ -1,4 +1,4 @@
-/** Gives containers of Guaranteed pods CPUs for themselves, and keeps all other containers away from these CPUs. */
+/** Gives containers of Guaranteed pods exclusive CPUs, and keeps all other containers off those CPUs. */
 import { join } from 'node:path';
 import { podQosClass } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
@@ -26,7 +26,7 @@ interface CpuManagerDeps
   readonly workers: Pick<PodWorkers, 'containers'>;
 }
 
-/** Throws if the flags or an earlier kubelet's state do not fit the node. With the policy `none`, the part does nothing else. */
+/** Throws if the flags or the saved state do not fit the node. With the `none` policy, the part does nothing else. */
 export async function createPart(deps: CpuManagerDeps): Promise<OptionalPart> {
   const topology = topologyManagerIn(deps.parts);
   const options = staticPolicyOptions(deps.flags);

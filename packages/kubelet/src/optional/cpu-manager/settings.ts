@@ -1,4 +1,4 @@
-/** What the flags of the CPU manager mean on this node. */
+/** Interprets the CPU manager's flags for this node. */
 import { UsageError } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { type CpuSet, formatCpuSet } from '../../core/cpu-set.ts';
@@ -55,7 +55,7 @@ function cpuPolicyOptions(pairs: readonly string[], features: FeatureGates): Cpu
   return options;
 }
 
-/** The CPUs that no container gets for itself: those of `--reserved-cpus`, or else as many as the node reserves. */
+/** The CPUs that are never assigned exclusively: those in `--reserved-cpus`, or else as many as the node reserves. */
 export function reservedCpus(
   facts: Pick<NodeFacts, 'size' | 'allocatable' | 'reservedCpus'>,
   topology: CpuTopology,

@@ -3,8 +3,8 @@ import type { KubeClient } from '@kubelab/client';
 import type { CsiDriver } from './driver.ts';
 
 /**
- * Creates the CSINode of a Node that has registered, as every node has one before its first driver. An existing one keeps its list: its
- * drivers register again after the kubelet was restarted, and volumes are still attached to them meanwhile.
+ * Creates the CSINode for a registered Node, even if it has no drivers yet. An existing CSINode keeps its list, because its drivers
+ * register again after a kubelet restart and still have volumes attached.
  */
 export async function ensureCsiNode(
   client: KubeClient,
@@ -16,12 +16,12 @@ export async function ensureCsiNode(
     await client.create(CSINode, { metadata, spec: csiNodeSpec(drivers) });
   } catch (error) {
     if (!isStatus(error, 'AlreadyExists')) throw error;
-    // The Node may have been created anew since.
+    // The Node may have been recreated since.
     await client.patch(CSINode, { name }, { metadata }, { type: 'merge' });
   }
 }
 
-/** Publishes this node's drivers in the API. The scheduler reads volume limits and topology there, and drivers their node's id. */
+/** Publishes this node's drivers in the API. The scheduler reads volume limits and topology from there, and drivers read their node id. */
 export async function writeCsiNode(
   client: KubeClient,
   nodeName: string,

@@ -102,7 +102,7 @@ export function capabilityOf(request: CsiRequest, { knowsSingleWriter }: CsiDriv
     : { mount: { fsType, mountFlags }, accessMode: { mode } };
 }
 
-/** The attributes by which a driver learns whose volume it mounts. */
+/** The attributes that tell a driver which pod the volume is for. */
 export function podInfo(pod: PodObject, { isEphemeral }: CsiRequest): Record<string, string> {
   const { name, namespace = '', uid } = pod.metadata;
   return {
@@ -114,7 +114,7 @@ export function podInfo(pod: PodObject, { isEphemeral }: CsiRequest): Record<str
   };
 }
 
-/** Whether the kubelet gives the volume's files to the pod's group. */
+/** Whether the kubelet changes the group of the volume's files to the pod's `fsGroup`. */
 export function takesGroup(
   policy: string | undefined,
   { isReadOnly, fsType, accessModes }: CsiRequest,

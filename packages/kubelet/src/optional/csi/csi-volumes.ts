@@ -46,7 +46,7 @@ interface MountRecord {
   readonly handle: string;
   /** Empty if the driver does not stage volumes. */
   readonly stagingPath: string;
-  /** Absent: the folder `mount` beside the record. */
+  /** Defaults to the `mount` folder next to the record. */
   readonly targetPath?: string;
   /** The driver's controller attached it to this node. */
   readonly isAttached?: boolean;
@@ -69,7 +69,7 @@ export interface DriverStats {
 
 const PLUGIN = 'kubernetes.io~csi';
 const RECORD = 'vol_data.json';
-/** Drivers know devices by these folders. */
+/** Drivers expect block devices in these folders. */
 const DEVICES = 'plugins/kubernetes.io/csi/volumeDevices';
 const TOKENS_KEY = 'csi.storage.k8s.io/serviceAccount.tokens';
 const TOKEN_SECONDS = 3600;
@@ -164,7 +164,7 @@ export class CsiVolumes {
       await takeOwnership(place.targetPath, fsGroup, fsGroupChangePolicy);
   }
 
-  /** The tokens by which a driver logs in as the pod, as JSON by their audiences. */
+  /** The service account tokens with which a driver authenticates as the pod, as JSON keyed by audience. */
   async #tokens(pod: PodObject, { tokenRequests = [] }: CSIDriver['spec']): Promise<Record<string, string>> {
     const entries = await Promise.all(
       tokenRequests.map(async ({ audience, expirationSeconds = TOKEN_SECONDS }) => {
@@ -178,7 +178,7 @@ export class CsiVolumes {
     return entries.length === 0 ? {} : { [TOKENS_KEY]: JSON.stringify(Object.fromEntries(entries)) };
   }
 
-  /** Has the driver grow a mounted volume. Undefined: it leaves that to its controller. */
+  /** Asks the driver to expand a mounted volume. Returns undefined if the driver only expands volumes in its controller. */
   async expand(pod: PodObject, request: CsiRequest, bytes: number): Promise<number | undefined> {
     const driver = this.#driver(request.driver);
     if (!driver.expands) return undefined;
@@ -213,7 +213,7 @@ export class CsiVolumes {
     return undefined;
   }
 
-  /** Attached volumes that a pod of this node has, by the names that a Node's status has for them. */
+  /** The attached volumes that this node's pods use, named as in the Node's status. */
   async inUse(): Promise<string[]> {
     const records = await Promise.all((await this.podUids()).map((uid) => this.#records(uid)));
     const names = records
@@ -223,7 +223,7 @@ export class CsiVolumes {
     return [...new Set(names)].toSorted();
   }
 
-  /** Unpublishes all volumes of the pod. Throws if a driver does not answer; the pod then stays until it does. */
+  /** Unpublishes all volumes of the pod. Throws if a driver does not respond, which blocks the pod's deletion. */
   async tearDown(uid: string): Promise<void> {
     const folder = this.#podFolder(uid);
     for (const name of await readdir(folder).catch(() => [])) {

@@ -86,7 +86,7 @@ suite('CSI', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('a node has its CSINode before a driver, and keeps what it lists when the kubelet starts again', async () => {
+  test('a CSINode is created before any driver registers, and keeps its drivers across a kubelet restart', async () => {
     const other = new FakeKubeClient({ clock: realClock });
     await ensureCsiNode(other, { name: NODE, uid: 'first' }, []);
     assert.deepEqual(other.find(CSINode, NODE)?.spec.drivers, []);
@@ -98,7 +98,7 @@ suite('CSI', () => {
     assert.equal(kept?.metadata.ownerReferences?.[0]?.uid, 'second');
   });
 
-  test('a driver registers by its socket, and the API learns of it', async () => {
+  test('a driver registers through its socket, and is published in the API', async () => {
     await eventually('the driver is told', () => Promise.resolve(driver.registrations.length > 0));
     assert.equal(driver.registrations[0]?.pluginRegistered, true);
     assert.deepEqual(client.find(CSINode, NODE)?.spec.drivers, [
@@ -107,7 +107,7 @@ suite('CSI', () => {
     assert.equal(client.find(Node, NODE)?.metadata.labels?.[`${DRIVER}/node`], 'here');
   });
 
-  test('a volume is mounted once it is attached: staged for the node, published to the pod', async () => {
+  test('an attached volume is staged on the node and published to the pod', async () => {
     const mounted = volumes.setUp(pod('a'), request());
     await realClock.sleep(50);
     assert.deepEqual(taken(0), []);
@@ -128,7 +128,7 @@ suite('CSI', () => {
     assert.equal(driver.calls.length, 2);
   });
 
-  test('CSI-2 a volume is unstaged with the last pod of the node that has it', async () => {
+  test("CSI-2 a volume is unstaged when the node's last pod stops using it", async () => {
     const start = driver.calls.length;
     assert.equal(await readFile(join(await volumes.setUp(pod('b'), request()), 'file'), 'utf8'), 'kept');
     await volumes.tearDown('uid-a');
@@ -144,7 +144,7 @@ suite('CSI', () => {
     assert.deepEqual(await readdir(join(folder, 'data/disk')), ['file']);
   });
 
-  test('CSI-1 a kubelet that knows nothing of the pod finds by its record what is to be undone', async () => {
+  test('CSI-1 a kubelet that does not know the pod unmounts its volumes from their records', async () => {
     await volumes.setUp(pod('c'), request());
     const start = driver.calls.length;
     const next = new CsiVolumes({
@@ -174,7 +174,7 @@ suite('CSI', () => {
     assert.deepEqual(taken(start), []);
   });
 
-  test('a volume of the pod itself is published at once, with what the driver wants to know of the pod', async () => {
+  test('an inline volume is published immediately, with the pod information that the driver requests', async () => {
     client.seed(CSIDriver, {
       metadata: { name: DRIVER },
       spec: {
@@ -195,7 +195,7 @@ suite('CSI', () => {
     await volumes.tearDown('uid-d');
   });
 
-  test('a mounted volume grows on the node, tells how full it is, and the claim learns its size', async () => {
+  test("a mounted volume is expanded on the node, reports its usage, and updates the claim's size", async () => {
     const claim = {
       metadata: { name: 'disk', namespace: 'default' },
       spec: { volumeName: 'pv' },
@@ -228,7 +228,7 @@ suite('CSI', () => {
     await volumes.tearDown('uid-g');
   });
 
-  test('a volume for a device is staged and published as one', async () => {
+  test('a block volume is staged and published as a device', async () => {
     const start = driver.calls.length;
     const path = await volumes.setUp(pod('h'), { ...request(), isBlock: true });
     assert.equal((await stat(path)).isFile(), true);
@@ -241,7 +241,7 @@ suite('CSI', () => {
     await assert.rejects(stat(path));
   });
 
-  test('a driver that asks for them gets the pod’s tokens, and new ones when it is called again', async () => {
+  test('a driver that requests tokens gets the pod’s, and fresh ones when it is called again', async () => {
     const key = 'csi.storage.k8s.io/serviceAccount.tokens';
     const tokenRequests = [{ audience: 'vault', expirationSeconds: 600 }, { audience: '' }];
     for (const place of ['volumeContext', 'secrets']) {
@@ -262,7 +262,7 @@ suite('CSI', () => {
     }
   });
 
-  test('without its driver a volume is refused by name', async () => {
+  test("a volume without its driver fails with the driver's name", async () => {
     await assert.rejects(
       volumes.setUp(pod('e'), { ...request(), driver: 'other' }),
       /driver name other not found in the list of registered CSI drivers/,

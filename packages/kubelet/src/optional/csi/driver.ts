@@ -11,9 +11,9 @@ export interface CsiDriver {
   readonly stages: boolean;
   /** Whether the driver distinguishes between a single writer and several ones on a node. */
   readonly knowsSingleWriter: boolean;
-  /** Tells how full a volume is. */
+  /** Whether the driver reports volume usage. */
   readonly hasStats: boolean;
-  /** Grows the file system of a volume that is mounted. */
+  /** Whether the driver can expand the file system of a mounted volume. */
   readonly expands: boolean;
   call<Response = unknown>(rpc: NodeCall, request: object): Promise<Response>;
   close(): void;
@@ -28,7 +28,7 @@ export type NodeCall =
   | 'NodeExpandVolume';
 
 const ANSWER_MS = 15_000;
-/** Time limit for staging and publishing, because formatting a disk takes long. */
+/** Timeout for staging and publishing, because formatting a disk takes long. */
 const MOUNT_MS = 120_000;
 const STAGES = 1;
 const HAS_STATS = 2;

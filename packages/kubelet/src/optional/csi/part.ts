@@ -27,7 +27,7 @@ export function createPart(context: PartContext): OptionalPart {
     onChange: () => reporter.report(),
   });
   reporter.include(async () => ({ volumesInUse: await csi.inUse() }));
-  /** The uid of the Node that has its CSINode. */
+  /** The uid of the Node whose CSINode has been created. */
   let ownerOfCsiNode: string | undefined;
 
   async function onNode({ metadata }: NodeObject): Promise<void> {
@@ -36,7 +36,7 @@ export function createPart(context: PartContext): OptionalPart {
     try {
       await ensureCsiNode(client, metadata, drivers.list());
     } catch (err) {
-      // The next change of the Node, its own heartbeats among them, is another chance.
+      // This is retried at the next change to the Node, which includes its own heartbeats.
       ownerOfCsiNode = undefined;
       log.warn('CSINode not written', { err });
     }

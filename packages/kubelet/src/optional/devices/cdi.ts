@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { readConfigFile } from '@kubelab/client';
 import type { DeviceGrant } from './messages.ts';
 
-/** Where drivers describe their devices; the later folder wins. */
+/** The folders with CDI specs. Later folders take precedence. */
 const CDI_FOLDERS = ['/etc/cdi', '/var/run/cdi'];
 
 interface ContainerEdits {
@@ -25,7 +25,7 @@ interface CdiSpec {
   /** `vendor.example/class` */
   readonly kind?: string;
   readonly devices?: readonly { readonly name: string; readonly containerEdits?: ContainerEdits }[];
-  /** For each of the devices. */
+  /** Edits that apply to every device. */
   readonly containerEdits?: ContainerEdits;
 }
 

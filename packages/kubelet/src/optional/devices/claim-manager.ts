@@ -11,7 +11,7 @@ import { cdiGrant, type DeviceGrant } from './messages.ts';
 export interface ClaimManagerOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
-  /** Which claims are prepared, for the next kubelet. */
+  /** Records the prepared claims across kubelet restarts. */
   readonly stateFile: string;
   driver(name: string): DraDriver | undefined;
 }
@@ -19,12 +19,12 @@ export interface ClaimManagerOptions {
 /** A claim whose devices are being prepared, or are prepared, on this node. */
 interface PreparedClaim extends ClaimName {
   readonly podUids: readonly string[];
-  /** null: the driver has been asked, and has not answered yet. */
+  /** null while the call to the driver is pending. */
   readonly drivers: Readonly<Record<string, readonly PreparedDevice[] | null>>;
 }
 
 /**
- * Has the drivers make ready the devices that the scheduler has allocated to pods' claims.
+ * Asks the drivers to prepare the devices that the scheduler has allocated to pods' claims.
  * Invariants
  *   DRA-1  what a driver is asked to prepare is recorded first: nothing stays prepared without a record
  *   DRA-2  a claim is unprepared only when no pod of the node has it any more
@@ -38,7 +38,7 @@ export class ClaimManager {
     this.#options = options;
   }
 
-  /** Throws while a driver is missing or refuses. */
+  /** Throws if a driver is missing or returns an error. */
   async prepare(pod: PodObject): Promise<void> {
     const names = claimsOf(pod);
     if (names.size === 0) return;
@@ -79,7 +79,7 @@ export class ClaimManager {
     }));
   }
 
-  /** Only what was prepared since this kubelet has started, or loaded since then. */
+  /** Only covers claims that were prepared or loaded since this kubelet started. */
   healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[] {
     return wishesOf(pod, container).flatMap((wish) => {
       const resources = this.#devicesFor(pod, wish).map(({ driver, device }) => {
@@ -103,7 +103,7 @@ export class ClaimManager {
     return new Set([...(await this.#load()).values()].flatMap(({ podUids }) => podUids));
   }
 
-  /** To be called when the pod has ended. Throws while a driver does not release devices that only this pod had. */
+  /** Call this when the pod has terminated. Throws if a driver fails to release devices that only this pod used. */
   async release(podUid: string): Promise<void> {
     const state = await this.#load();
     const own = () => [...state.values()].filter(({ podUids }) => podUids.includes(podUid));
@@ -192,11 +192,11 @@ function isFor(requestNames: readonly string[], request: string): boolean {
   return requestNames.length === 0 || requestNames.some((name) => name.split('/')[0] === request);
 }
 
-/** A part of a claim object that a container gets. */
+/** The part of a ResourceClaim that a container uses. */
 interface Wish {
   readonly label: string;
   readonly claim: string;
-  /** Empty: all of them. */
+  /** Empty for all requests. */
   readonly request: string;
 }
 
@@ -209,7 +209,7 @@ function wishesOf(pod: PodObject, { resources }: ContainerSpec): readonly Wish[]
   });
 }
 
-/** For resources such as `example.com/gpu`, of which the scheduler has made a claim. */
+/** For extended resources such as `example.com/gpu`, for which the scheduler has created a claim. */
 function extendedWishesOf({ status }: PodObject, { name }: ContainerSpec): readonly Wish[] {
   const { requestMappings = [], resourceClaimName = '' } = status?.extendedResourceClaimStatus ?? {};
   return requestMappings

@@ -121,7 +121,7 @@ suite('claims for devices', () => {
     assert.deepEqual(await given(), [{ name: 'example.org/gpu=one' }, { name: 'example.org/gpu=two' }]);
   });
 
-  test('the pod shows how healthy its devices are, as far as the driver has said', async () => {
+  test("the pod's status shows the device health that the driver has reported", async () => {
     const manager = newManager();
     await manager.prepare(podOf('a'));
     await eventually('the driver has told', () => health.calls > 0);
@@ -158,7 +158,7 @@ suite('claims for devices', () => {
     assert.deepEqual(await manager.grants(pod, { name: 'other' }), []);
   });
 
-  test('DRA-1 DRA-2 the next kubelet unprepares them with the last pod that has the claim', async () => {
+  test('DRA-1 DRA-2 a restarted kubelet unprepares a claim when its last pod is gone', async () => {
     const manager = newManager();
     await manager.prepare(podOf('b'));
     await manager.release('a');
@@ -193,11 +193,11 @@ suite('claims for devices', () => {
     killed.close();
   });
 
-  test('a pod for which the claim is not reserved gets nothing', async () => {
+  test('a pod gets no devices from a claim that is not reserved for it', async () => {
     await assert.rejects(newManager().prepare(podOf('stranger')), /it is not reserved for it/);
   });
 
-  test('a device is what its driver has described, in JSON or YAML', async () => {
+  test('CDI specs are read from JSON or YAML', async () => {
     const cdi = join(folder, 'cdi');
     await mkdir(cdi);
     await writeFile(

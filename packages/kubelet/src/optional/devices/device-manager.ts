@@ -24,15 +24,15 @@ export interface DeviceManagerOptions {
   readonly folder: string;
   readonly clock: Clock;
   readonly log: Logger;
-  /** There are more or fewer devices, or others. */
+  /** Called when the set of devices has changed. */
   onDevices(): void;
-  /** False once the pod with this uid has ended: others may have its devices. */
+  /** False once the pod with this uid has terminated, so that its devices can be reassigned. */
   isActive(podUid: string): boolean;
 }
 
 const SOCKET = 'kubelet.sock';
 const CHECKPOINT = 'kubelet_internal_checkpoint';
-/** So long a plugin may be away before its devices no longer count as the node's. */
+/** How long a plugin may be disconnected before its devices are removed from the node's capacity. */
 const ABSENCE_MS = 5 * 60_000;
 const NO_OPTIONS = { preStartRequired: false, getPreferredAllocationAvailable: false };
 
@@ -45,18 +45,18 @@ export interface DeviceCount {
 /**
  * Serves device plugins, and knows which container has which device.
  * Invariants
- *   DEV-1  a device is given to one container at a time, also over a restart of the kubelet
+ *   DEV-1  a device is given to one container at a time, even across a restart of the kubelet
  */
 export class DeviceManager {
   readonly #options: DeviceManagerOptions;
   readonly #checkpoint: string;
-  /** By resource; undefined while the plugin of an earlier kubelet has not registered again. */
+  /** By resource. Undefined after a kubelet restart, until the plugin registers again. */
   readonly #plugins = new Map<string, DevicePlugin | undefined>();
   readonly #absences = new Map<string, Timer>();
   /** Free devices are assigned to one pod at a time. */
   readonly #choosing = new Semaphore(1);
   #allocations: readonly Allocation[] = [];
-  /** One write after the other. */
+  /** Serializes the writes. */
   #saved: Promise<void> = Promise.resolve();
 
   constructor(options: DeviceManagerOptions) {
@@ -93,7 +93,7 @@ export class DeviceManager {
     void server.stop(0);
   }
 
-  /** Of each resource that a plugin serves or has served. */
+  /** The device counts for each resource that a plugin serves or has served. */
   counts(): ReadonlyMap<string, DeviceCount> {
     return new Map(
       [...this.#plugins].map(([resource, plugin]) => [
@@ -122,13 +122,13 @@ export class DeviceManager {
     }));
   }
 
-  /** Those that pods have, or could have. */
+  /** All healthy devices, whether they are assigned or not. */
   healthyDevices(): readonly ShownDevice[] {
     const plugins = [...this.#plugins.values()].filter((plugin) => plugin !== undefined);
     return plugins.flatMap((plugin) => [...plugin.healthy].flatMap((id) => plugin.show(id)));
   }
 
-  /** Gives each container of the pod the devices that it asks for. Throws when they cannot be had: the pod then has none. */
+  /** Assigns the requested devices to each container of the pod. If that is impossible, throws and assigns none. */
   async allocate(pod: PodObject): Promise<void> {
     const wishes = deviceWishes(pod, (resource) => this.#plugins.has(resource));
     const isMissing = (wish: DeviceWish) => this.#find(pod.metadata.uid, wish) === undefined;
@@ -148,9 +148,9 @@ export class DeviceManager {
     });
   }
 
-  /** The options that the container gets with its devices. Its plugins are informed that it starts. */
+  /** Returns the container's options for its devices, and tells the plugins that it is about to start. */
   async prepare(pod: PodObject, container: string): Promise<readonly DeviceGrant[]> {
-    await this.allocate(pod); // a pod that was let in before the plugin had registered has none yet
+    await this.allocate(pod); // a pod that was admitted before the plugin registered has no devices yet
     const own = this.#allocationsOf(pod.metadata.uid, container);
     for (const { resource, deviceIds } of own) await this.#plugins.get(resource)?.preStart(deviceIds);
     return own.map(({ grant }) => grant);
@@ -236,7 +236,7 @@ export class DeviceManager {
   }
 
   #left(resource: string, plugin: DevicePlugin): void {
-    if (this.#plugins.get(resource) !== plugin) return; // it has registered anew
+    if (this.#plugins.get(resource) !== plugin) return; // the plugin has registered again
     const { clock, log } = this.#options;
     log.info('a device plugin has left', { resource });
     const forget = () => {

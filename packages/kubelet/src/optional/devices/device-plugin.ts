@@ -13,7 +13,7 @@ export interface DevicePluginOptions {
   readonly options: PluginOptions;
   /** The plugin has sent its list of devices. */
   onDevices(): void;
-  /** The plugin went away, or ended its list. */
+  /** Called when the plugin disconnects or ends its device stream. */
   onEnd(): void;
 }
 
@@ -54,7 +54,7 @@ export class DevicePlugin {
     return new Set(this.#devices.filter(({ health }) => health === HEALTHY).map(({ ID }) => ID));
   }
 
-  /** As the plugin has said last. */
+  /** The health that the plugin last reported. */
   healthOf(deviceId: string): string | undefined {
     return this.#devices.find(({ ID }) => ID === deviceId)?.health;
   }
@@ -66,7 +66,7 @@ export class DevicePlugin {
     return nodes.length === 0 ? [shown] : nodes.map((node) => ({ ...shown, topology: { nodes: [node] } }));
   }
 
-  /** Which of the free devices the plugin would rather give; undefined: it does not mind. */
+  /** The plugin's preferred devices among the free ones, or undefined if it has no preference. */
   async preferred(
     free: readonly string[],
     included: readonly string[],
@@ -102,7 +102,7 @@ export class DevicePlugin {
     this.#channel.close();
   }
 
-  /** Makes a call that takes a list of containers, for one container. */
+  /** Calls a method that takes a list of containers with a single container. */
   async #ask<Res>(rpc: string, request: object): Promise<Res | undefined> {
     const answer = await this.#call<{ containerResponses: Res[] }>(rpc, { containerRequests: [request] });
     return answer.containerResponses[0];

@@ -58,7 +58,7 @@ suite('device manager', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('DEV-1 two containers never have the same device, until the pod of one has ended', async () => {
+  test('DEV-1 a device is not reassigned until its pod has terminated', async () => {
     await startPlugin(['a', 'b']);
     const [one, two] = [podOf('one', [container('c', 1)]), podOf('two', [container('c', 2)])];
     await manager.allocate(one);
@@ -71,7 +71,7 @@ suite('device manager', () => {
     assert.deepEqual(await donglesOf(two, 'c'), [['DONGLES', 'a,b']]);
   });
 
-  test('DEV-1 a kubelet that starts again knows who has which device, and counts none before the plugin is back', async () => {
+  test('DEV-1 a restarted kubelet remembers its allocations, and counts no devices until the plugin is back', async () => {
     await startPlugin(['a', 'b']);
     const [one, two] = [podOf('one', [container('c', 1)]), podOf('two', [container('c', 1)])];
     await manager.allocate(one);
@@ -85,7 +85,7 @@ suite('device manager', () => {
     assert.deepEqual(await donglesOf(two, 'c'), [['DONGLES', 'b']]);
   });
 
-  test('devices of init containers are given on, those of sidecars are not', async () => {
+  test('devices of init containers are reused, and those of sidecars are not', async () => {
     await startPlugin(['a', 'b', 'c']);
     const init = [container('first', 2), container('side', 1, { restartPolicy: 'Always' })];
     const pod = podOf('pod', [container('main', 2)], init);
@@ -95,7 +95,7 @@ suite('device manager', () => {
     assert.deepEqual(given, ['a,b', 'a', 'b,c']);
   });
 
-  test('a device that is not healthy is not given, and counts for the capacity', async () => {
+  test('an unhealthy device is not allocated, but counts towards the capacity', async () => {
     await startPlugin(['a', 'b']);
     plugin.setHealth({ a: false, b: true });
     await isCounted(2, 1);
@@ -104,7 +104,7 @@ suite('device manager', () => {
     await isCounted(2, 0);
   });
 
-  test('the plugin chooses where it has a preference, and is told of each start', async () => {
+  test("the plugin's preferred devices are used, and it is notified of each container start", async () => {
     await startPlugin(['a', 'b', 'c'], () => ['c']);
     const pod = podOf('one', [container('c', 1)]);
     assert.deepEqual(await donglesOf(pod, 'c'), [['DONGLES', 'c']]);
@@ -119,7 +119,7 @@ suite('device manager', () => {
     );
   });
 
-  test('what is no name of a resource is refused', async () => {
+  test('an invalid resource name is rejected', async () => {
     await startPlugin(['a']);
     const other = await startDonglePlugin({ folder, resource: 'dongle', devices: [] });
     await assert.rejects(other.register(), /the ResourceName "dongle" is invalid/);
@@ -154,7 +154,7 @@ suite('devices of a node', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('the Node tells how many there are, and how many can be had', async () => {
+  test("the Node reports the devices' capacity and allocatable count", async () => {
     const told = () => {
       const { capacity, allocatable } = client.find(Node, NODE_NAME)?.status ?? {};
       return `${allocatable?.[DONGLE]}/${capacity?.[DONGLE]}`;
@@ -164,7 +164,7 @@ suite('devices of a node', () => {
     await eventually('one can be had', () => told() === '1/2');
   });
 
-  test('agents learn from the kubelet which pod has which device', async () => {
+  test('the pod resources API shows which pod has which device', async () => {
     const socket = `unix://${join(folder, 'pod-resources/kubelet.sock')}`;
     const channel = new Channel(socket, { keepaliveTimeMs: 0 });
     const ask = <Res>(rpc: string, request: object = {}) =>

@@ -11,10 +11,10 @@ export interface ClaimName {
 }
 
 export interface PreparedDevice {
-  /** Requests of the claim that it is for; none: all of them. */
+  /** The claim's requests that the device is for. Empty for all requests. */
   readonly requestNames: readonly string[];
   readonly cdiDeviceIds: readonly string[];
-  /** Its place in the driver's ResourceSlices. Absent in what an earlier kubelet has recorded. */
+  /** Identifies the device in the driver's ResourceSlices. Absent in records from older kubelets. */
   readonly poolName?: string | undefined;
   readonly deviceName?: string | undefined;
 }

@@ -5,7 +5,7 @@ import { FakeClock } from '@kubelab/component-base/testing';
 import type { Channel } from '@kubelab/rpc/client';
 import { DraHealth } from './dra-health.ts';
 
-test('a device’s health holds for the time that its driver names, and else for 30 s', async () => {
+test("a health report is valid for the driver's timeout, or 30 s by default", async () => {
   const clock = new FakeClock();
   const stream = new EventEmitter();
   const channel = { serverStream: () => stream } as unknown as Channel;

@@ -11,14 +11,14 @@ export interface DeviceHealth {
 }
 
 export const HEALTH_SERVICE = 'v1alpha1.DRAResourceHealth';
-/** Without news for so long, nobody knows how a device is, unless its driver names another time. */
+/** A device's health becomes unknown after this long without a report, unless the driver specifies another timeout. */
 const NEWS_MS = 30_000;
 /** The longest delay of a timer. */
 const NEWS_MS_MAX = 2 ** 31 - 1;
 const RETRY_MS = 5_000;
 const MESSAGE_BYTES_MAX = 1024;
 
-/** By the numbers of the protocol. */
+/** Indexed by the protocol's enum values. */
 const HEALTH: readonly Health[] = ['Unknown', 'Healthy', 'Unhealthy'];
 
 interface News {
@@ -35,7 +35,7 @@ interface Report {
   readonly untilMs: number;
 }
 
-/** What a driver says about the health of its devices. */
+/** The device health that a driver reports. */
 export class DraHealth {
   readonly #options: { readonly channel: Channel; readonly clock: Clock; readonly onChange: () => void };
   /** By pool and device. */
@@ -84,7 +84,7 @@ export class DraHealth {
     });
   }
 
-  /** Keeps each report until its time is over. */
+  /** Keeps each report until it expires. */
   #keepFresh(reports: ReadonlyMap<string, Report>): void {
     const nowMs = this.#options.clock.monotonic();
     const fresh = [...reports].filter(([, { untilMs }]) => untilMs > nowMs);

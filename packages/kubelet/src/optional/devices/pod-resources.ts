@@ -12,9 +12,9 @@ export interface PodResourcesOptions {
   readonly folder: string;
   readonly devices: DeviceManager;
   readonly claims: ClaimManager;
-  /** The part that gives containers CPUs for themselves. */
+  /** The CPU manager, which assigns exclusive CPUs. */
   readonly cpus: OptionalPart | undefined;
-  /** Pods that were admitted and have not ended. */
+  /** Pods that were admitted and have not terminated. */
   pods(): readonly PodObject[];
 }
 

@@ -25,7 +25,7 @@ export const archiveRoutes: readonly Route[] = [
       exchange.response.setHeader('X-Docker-Container-Path-Stat', await statHeader(root, path));
       const place = join(await resolveWithin(root, dirname(path)), basename(path));
       const isFolder = /\/\.?$/.test(exchange.query.get('path') ?? '') && path !== '/';
-      // What a link with a slash behind it leads to is named like the link.
+      // For a symlink with a trailing slash, the target is archived under the link's name.
       const source = isFolder ? await resolveWithin(root, path) : place;
       const rename = `s|^${escaped(basename(source))}|${basename(path) || '.'}|`;
       const words =
@@ -47,7 +47,7 @@ export const archiveRoutes: readonly Route[] = [
       let problem = '';
       tar.stderr.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
       const ended = new Promise<number | null>((resolve) => tar.once('close', resolve));
-      // If tar ends early, its own message says why.
+      // If tar exits early, its own message explains why.
       await pipeline(exchange.request, tar.stdin).catch(() => undefined);
       if ((await ended) !== 0) throw new HttpError(500, problem.trim() || 'the files were not written');
       exchange.reply(200);
@@ -65,7 +65,7 @@ async function send({ stream, signal }: Exchange, words: readonly string[]): Pro
   await pipeline(tar.stdout, stream(TAR));
 }
 
-/** Gives `use` the folder that is the container's root, and the path as the container knows it. */
+/** Calls `use` with the container's root folder and the path inside the container. */
 function withFiles(use: (exchange: Exchange, root: string, path: string) => Promise<void>): Route['handle'] {
   return async (exchange) => {
     const { engine, parts, query } = exchange;
@@ -84,9 +84,7 @@ function withFiles(use: (exchange: Exchange, root: string, path: string) => Prom
   };
 }
 
-/**
- * Follows links as the container sees them: an absolute one begins at its root, and none leads out of it.
- */
+/** Resolves symlinks as the container would: absolute links start at its root, and no link can escape the root. */
 export async function resolveWithin(root: string, path: string): Promise<string> {
   let links = 0;
   let place = '/';

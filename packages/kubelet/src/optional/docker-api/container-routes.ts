@@ -6,13 +6,13 @@ import type { NodeEngine } from './node-engine.ts';
 import type { Exchange, Route } from './server.ts';
 import { signalNumber } from './signals.ts';
 
-/** Docker's default time between the stop signal and the end. */
+/** Docker's default timeout between the stop signal and SIGKILL. */
 const STOP_SECONDS = 10;
 const POLL_MS = 200;
 /** How long the kubelet may take to start a container again, with its first back-off. */
 const RESTART_WAIT_MS = 30_000;
 
-/** Listing, inspecting and ending containers. */
+/** Routes for listing, inspecting and stopping containers. */
 export const containerRoutes: readonly Route[] = [
   {
     on: 'GET /containers/json',
@@ -98,7 +98,7 @@ export function isTrue(value: string | null): boolean {
 
 async function stop(engine: NodeEngine, { id, isSandbox }: Container, seconds: number): Promise<void> {
   if (isSandbox) await engine.runtime.stopPodSandbox(id);
-  // Docker waits for ever with a negative number.
+  // A negative timeout makes Docker wait indefinitely.
   else await engine.runtime.stopContainer(id, seconds < 0 ? 24 * 3600 : seconds);
 }
 
@@ -115,7 +115,7 @@ async function endOf(
   return undefined;
 }
 
-/** Ends the container and waits for the one that the kubelet starts in its place, because CRI starts a container only once. */
+/** Stops the container and waits for the kubelet to start a replacement, because CRI can only start a container once. */
 async function restart({ engine, parts, query, signal, reply }: Exchange): Promise<void> {
   const container = await engine.find(parts['id'] ?? '');
   const { pod, place } = placeOf(container);

@@ -1,4 +1,4 @@
-/** Shows containers in the forms of the Docker Engine API: a line of `docker ps`, and `docker inspect`. Pure. */
+/** Shows containers in the forms of the Docker Engine API: a line of `docker ps`, and `docker inspect`. */
 import type { Container } from './container.ts';
 import { anyOf, type Filters, hasLabels } from './filters.ts';
 

@@ -1,4 +1,4 @@
-/** Reads a container, or a pod's sandbox, from CRI's answers. Pure. */
+/** Reads a container, or a pod's sandbox, from CRI's answers. */
 import { containerName, LABEL, podOf, SANDBOX_CONTAINER } from '../../core/names.ts';
 import {
   CONTAINER_STATE,
@@ -32,7 +32,7 @@ interface SpecMount {
   readonly options?: readonly string[];
 }
 
-/** What the runtime tells beyond CRI, as containerd writes it. */
+/** Extra information beyond CRI, in containerd's format. */
 export interface ContainerInfo {
   readonly sandboxID?: string;
   readonly pid?: number;
@@ -130,7 +130,7 @@ export function sandboxOf(status: PodSandboxStatus, info: SandboxInfo, imageId: 
     state: isReady ? 'running' : 'exited',
     createdAtMs,
     startedAtMs: createdAtMs,
-    // CRI does not tell when a sandbox ended.
+    // CRI does not report when a sandbox stopped.
     finishedAtMs: isReady ? undefined : createdAtMs,
     exitCode: 0,
     isOutOfMemory: false,

@@ -64,7 +64,7 @@ const containerWith = (change: object = {}, info: object = {}) =>
     },
   );
 
-suite('containerd through the API of Docker', () => {
+suite('the Docker API for containerd', () => {
   test('a container has the name that it has on a Docker node', () => {
     const shown = listedContainer(containerWith(), 161_000) as Record<string, unknown>;
     assert.deepEqual(shown['Names'], ['/k8s_web_web-0_shop_u1_2']);
@@ -74,7 +74,7 @@ suite('containerd through the API of Docker', () => {
     );
   });
 
-  test('an ended container tells its exit code and since when', () => {
+  test('an exited container shows its exit code and exit time', () => {
     const ended = containerWith({ state: 2, exitCode: 3, finishedAt: 110 * SECOND });
     assert.equal(statusText(ended, 140_000), 'Exited (3) 30 seconds ago');
     const { State } = inspectedContainer(ended) as { State: Record<string, unknown> };
@@ -84,7 +84,7 @@ suite('containerd through the API of Docker', () => {
     );
   });
 
-  test('inspecting shows the mounts of the pod, not those of the system', () => {
+  test("inspect shows the pod's mounts, but not system mounts", () => {
     const { Mounts, HostConfig } = inspectedContainer(containerWith()) as {
       Mounts: object[];
       HostConfig: { Binds: string[]; NetworkMode: string };
@@ -110,11 +110,11 @@ suite('containerd through the API of Docker', () => {
       assert.equal(isWanted(one, parseFilters(JSON.stringify(given), known), [one]), want);
     });
 
-  test('an unknown filter is named', () => {
+  test('an unknown filter is reported by name', () => {
     assert.throws(() => parseFilters('{"colour":{"red":true}}', ['name']), /invalid filter 'colour'/);
   });
 
-  test('durations are told in words', () => {
+  test('durations are formatted as in docker ps', () => {
     const hour = 3_600_000;
     const cases: readonly (readonly [number, string])[] = [
       [10, 'Less than a second'],
@@ -128,7 +128,7 @@ suite('containerd through the API of Docker', () => {
     for (const [ms, words] of cases) assert.equal(durationWords(ms), words);
   });
 
-  test('names of images are full towards containerd and short towards people', () => {
+  test('image names are expanded for containerd and shortened for users', () => {
     for (const [short, full] of [
       ['busybox:latest', 'docker.io/library/busybox:latest'],
       ['me/app:1', 'docker.io/me/app:1'],
@@ -140,7 +140,7 @@ suite('containerd through the API of Docker', () => {
     assert.equal(fullName('busybox'), 'docker.io/library/busybox:latest');
   });
 
-  test('images are found by patterns of their names', () => {
+  test('images can be filtered by name patterns', () => {
     const image: NodeImage = {
       id: 'sha256:1',
       names: ['docker.io/me/app:1'],
@@ -162,19 +162,19 @@ suite('containerd through the API of Docker', () => {
     assert.throws(() => userOf('nobody', passwd, group), /unable to find user nobody/);
   });
 
-  test('signals have names and numbers', () => {
+  test('signals can be given by name or number', () => {
     assert.deepEqual(['HUP', 'sigterm', '9'].map(signalNumber), [1, 15, 9]);
     assert.throws(() => signalNumber('LOUD'), /Invalid signal: LOUD/);
   });
 
-  test('top keeps the processes of the container', () => {
+  test("top only lists the container's processes", () => {
     const output = 'UID   PID  PPID CMD\nroot    1     0 init\nroot   42     1 httpd -f  -p 80\n';
     assert.deepEqual(processTable(output, new Set(['42'])).Processes, [
       ['root', '42', '1', 'httpd -f -p 80'],
     ]);
   });
 
-  test('a client separates the two outputs again', async () => {
+  test('a client can demultiplex stdout and stderr', async () => {
     const wire = new PassThrough();
     muxed(wire, 1).write('out');
     muxed(wire, 2).write('err');
@@ -200,7 +200,7 @@ suite('containerd through the API of Docker', () => {
     });
     after(() => rm(root, { recursive: true }));
 
-    test('links are followed as the container sees them', async () => {
+    test("symlinks are resolved inside the container's root", async () => {
       assert.equal(await resolveWithin(root, '/var/run/app/pid'), join(root, 'run/app/pid'));
       assert.equal(await resolveWithin(root, '/var/up/run'), join(root, 'run'));
       await assert.rejects(resolveWithin(root, '/loop'), /too many links/);

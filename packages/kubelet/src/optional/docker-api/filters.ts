@@ -4,7 +4,7 @@ import { HttpError } from '../../http-error.ts';
 /** The filters of a request: name → accepted values. */
 export type Filters = Readonly<Record<string, readonly string[]>>;
 
-/** Parses `{"name":{"web":true}}`, or older clients' `{"name":["web"]}`. Pure. */
+/** Parses `{"name":{"web":true}}`, or older clients' `{"name":["web"]}`. */
 export function parseFilters(text: string | null, known: readonly string[]): Filters {
   const given = attempt<unknown>(() => JSON.parse(text === null || text === '' ? '{}' : text));
   if (given === undefined) throw new HttpError(400, 'invalid filters: this is no JSON');
@@ -16,7 +16,7 @@ export function parseFilters(text: string | null, known: readonly string[]): Fil
   return Object.fromEntries(filters);
 }
 
-/** Whether no values are wanted, or one of them fits. */
+/** True if the filter has no values, or one of them matches. */
 export function anyOf(values: readonly string[] | undefined, fits: (value: string) => boolean): boolean {
   return values === undefined || values.length === 0 || values.some(fits);
 }

@@ -90,7 +90,7 @@ function nameOf(image: NodeImage): string {
   return name;
 }
 
-/** Sends lines of progress; an error is one of them, because the answer has begun by then. */
+/** Streams progress lines. An error is sent as one of the lines, because the response has already started. */
 async function progress(
   response: ServerResponse,
   work: (tell: (line: object) => void) => Promise<void>,

@@ -19,15 +19,15 @@ const flags = {
   },
   'run-dir': {
     type: 'string',
-    // Like the engine's own socket, this one is out of the reach of pods that mount folders of the node.
+    // Like the runtime's own socket, this one cannot be reached by pods that mount the node's folders.
     default: '/run/containerd',
     description: 'the folder in which the API’s socket is created',
   },
 } as const;
 
 /**
- * Serves the Docker Engine API for a node that runs containerd, so that the usual `docker` client works with it. Prints the path of its
- * socket, and ends with its standard input.
+ * Serves the Docker Engine API for a node that runs containerd, so that the `docker` client works with it. Prints the path of its socket,
+ * and exits when its standard input is closed.
  */
 export const dockerApi: ComponentOptions<typeof flags> = {
   name: 'docker-api',

@@ -3,7 +3,7 @@ import { write } from '../../runtime/docker/demux.ts';
 
 const HEADER_BYTES = 8;
 
-/** Marks what goes to stdout (1) or stderr (2) of a client by a header of stream, three zeroes and length, as Docker's engine does. */
+/** Multiplexes stdout (1) and stderr (2) as Docker does, with a header that has the stream number, three zeroes and the length. */
 export function muxed(target: Writable, stream: 1 | 2): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done) {

@@ -1,4 +1,4 @@
-/** Names of images: containerd knows them in full, and people see Docker's short forms. Pure. */
+/** Converts between containerd's full image names and Docker's short ones. */
 import { registryOf, withTag } from '../../core/image-names.ts';
 
 /** `busybox` → `docker.io/library/busybox:latest`. Ids stay as they are. */

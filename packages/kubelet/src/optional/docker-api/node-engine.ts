@@ -20,7 +20,7 @@ type Info = { readonly info: Readonly<Record<string, string>> };
 export interface EngineOptions {
   readonly endpoint: string;
   readonly clock: Clock;
-  /** For pipes of commands. */
+  /** The folder for the named pipes of exec sessions. */
   readonly folder: string;
 }
 
@@ -29,7 +29,7 @@ interface Created {
   readonly id: string;
 }
 
-/** Those of the same moment are in the order of their ids, so that it stays the same. */
+/** Ties are broken by id, so that the order is stable. */
 function newestFirst(a: Created, b: Created): number {
   return b.createdAtMs - a.createdAtMs || (a.id < b.id ? -1 : 1);
 }
@@ -64,7 +64,7 @@ export class NodeEngine {
     this.cri.close();
   }
 
-  /** All containers, and the sandbox of each pod as one more, newest first. */
+  /** All containers, including each pod's sandbox, newest first. */
   async containers(): Promise<Container[]> {
     const [{ containers }, { items }] = await Promise.all([
       this.cri.call<{ containers: ListedContainer[] }>('ListContainers', {}),

@@ -48,7 +48,7 @@ const REFUSED: readonly (readonly [string, string])[] = [
   ['POST /volumes/create', "volumes of this node are the kubelet's: use a PersistentVolumeClaim"],
 ];
 
-/** `docker inspect` asks for every kind of object in turn, and goes on after "not found". */
+/** `docker inspect` tries every kind of object in turn, and continues after "not found". */
 const ABSENT = ['networks', 'volumes', 'services', 'tasks', 'nodes', 'secrets', 'configs', 'plugins'];
 
 export const refusedRoutes: readonly Route[] = [

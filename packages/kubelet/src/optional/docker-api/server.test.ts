@@ -26,7 +26,7 @@ const ROUTES: readonly Route[] = [
   },
 ];
 
-suite('the server for Docker’s client', () => {
+suite('the Docker API server', () => {
   let server: Server;
   // These routes do not use the engine.
   const engine = {} as NodeEngine;
@@ -45,14 +45,14 @@ suite('the server for Docker’s client', () => {
     return (await buffer(socket)).toString('utf8');
   }
 
-  test('names with slashes are parts of a path, whatever version the client speaks', async () => {
+  test('path parameters may contain slashes, with any API version prefix', async () => {
     const response = await fetch(`http://127.0.0.1:${port()}/v1.41/images/me%2Fapp:1/json`);
     assert.deepEqual(await response.json(), { name: 'me/app:1' });
   });
 
-  test('no time limit ends a long upload', () => assert.equal(server.requestTimeout, 0));
+  test('a long upload does not time out', () => assert.equal(server.requestTimeout, 0));
 
-  test('an unknown page is named', async () => {
+  test('an unknown path is reported in the error', async () => {
     const response = await fetch(`http://127.0.0.1:${port()}/v1.44/none`);
     assert.deepEqual(
       [response.status, await response.json()],
@@ -60,13 +60,13 @@ suite('the server for Docker’s client', () => {
     );
   });
 
-  test('a stream begins behind the body of its request', async () => {
+  test('a hijacked stream starts after the request body', async () => {
     const answer = await upgrade('/v1.44/exec/1/start', '{"Greeting":"hello "}', 'input');
     assert.match(answer, /^HTTP\/1\.1 101 /);
     assert.match(answer, /\r\n\r\nhello input$/);
   });
 
-  test('a refused stream ends with the reason', async () => {
+  test('a rejected stream is closed with the reason', async () => {
     const answer = await upgrade('/v1.44/exec/1/refused', '{}', '');
     assert.match(answer, /^HTTP\/1\.1 409 [\s\S]*it has ended/);
   });

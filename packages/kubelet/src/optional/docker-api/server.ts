@@ -18,11 +18,11 @@ export interface Exchange {
   readonly signal: AbortSignal;
   /** The request's body as JSON; an empty object if there is none. */
   readonly json: <T>() => Promise<Partial<T>>;
-  /** Answers with JSON, or without content. */
+  /** Responds with JSON, or with no content. */
   readonly reply: (status: number, value?: unknown) => void;
-  /** Begins an answer that is sent in pieces. */
+  /** Starts a streaming response. */
   readonly stream: (type: string) => ServerResponse;
-  /** Answers by turning the connection into a plain stream in both directions. */
+  /** Hijacks the connection as a raw bidirectional stream. */
   readonly hijack: (type: string) => Socket;
 }
 
@@ -34,7 +34,7 @@ export interface Route {
 
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Serves the routes to `docker` clients; the first one that fits answers. */
+/** Serves the routes to `docker` clients. The first matching route handles a request. */
 export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Server {
   const table = routes.map(({ on, handle }) => ({ expression: expressionOf(on), handle }));
   // An archive for "docker load" or "docker cp" may take any time.
@@ -42,7 +42,7 @@ export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Serv
     { requestTimeout: 0 },
     (request, response) => void answer(request, response),
   );
-  // Clients ask for a plain stream by this header.
+  // Clients request a raw stream with this header.
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     const response = new http.ServerResponse(request);
     response.shouldKeepAlive = false;

@@ -1,4 +1,4 @@
-/** What a client sees of running containers: their logs, and sessions with `exec` and `attach`. */
+/** Routes for container logs, `exec` and `attach`. */
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
 import type { TerminalSize } from '@kubelab/streams';
@@ -113,7 +113,7 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
     engine.tasks.exec(container.id, spec, io, engine.folder).then(
       (code) => (session.exitCode = code),
       (error: unknown) => {
-        // As a shell reports a command that it cannot run.
+        // The exit code with which a shell reports a command that it cannot run.
         session.exitCode = /not found|no such file/i.test(String(error)) ? 127 : 126;
         throw error;
       },
@@ -127,7 +127,7 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
       signal: forever,
       onResize: () => undefined,
     }).catch(
-      () => undefined, // nobody is there to be told
+      () => undefined, // there is no client to report the error to
     );
     return reply(200);
   }
@@ -150,7 +150,7 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
   socket.end();
 }
 
-/** The container's own process with the words, user, folder and variables of the request. */
+/** The container's process spec, with the request's command, user, working directory and environment. */
 async function processOf(container: Container, request: Partial<ExecRequest>): Promise<ProcessSpec> {
   const own = container.spec.process;
   if (own === undefined)

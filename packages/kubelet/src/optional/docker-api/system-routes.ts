@@ -8,7 +8,7 @@ import { listedContainer } from './container-views.ts';
 import { listedImage } from './image.ts';
 import type { Exchange, Route } from './server.ts';
 
-/** The newest version of the API whose answers these are, and the oldest one that clients may ask for. */
+/** The API version that is implemented, and the oldest version that clients may request. */
 const API_VERSION = '1.44';
 const MIN_API_VERSION = '1.24';
 const MACHINES: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
@@ -62,7 +62,7 @@ export const systemRoutes: readonly Route[] = [
       });
     },
   },
-  // A node's volumes are the kubelet's: the engine has none.
+  // The kubelet manages the node's volumes, so there are no Docker volumes.
   { on: 'GET /volumes', handle: ({ reply }) => reply(200, { Volumes: [], Warnings: [] }) },
 ];
 

@@ -1,4 +1,4 @@
-/** What containers use, and what happens to them: `docker stats`, `top` and `events`. */
+/** Routes for `docker stats`, `top` and `events`. */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { cpus, totalmem } from 'node:os';
@@ -33,7 +33,7 @@ export const usageRoutes: readonly Route[] = [
   { on: 'GET /events', handle: events },
 ];
 
-/** Keeps the lines of `ps` that belong to the container. Pure. */
+/** Keeps the lines of `ps` that belong to the container. */
 export function processTable(
   output: string,
   pids: ReadonlySet<string>,
@@ -74,7 +74,7 @@ async function stats({ engine, parts, query, signal, stream }: Exchange): Promis
   response.end();
 }
 
-/** The time that all CPUs of the machine have worked or waited: the first line of /proc/stat without the guests' share. */
+/** The total busy and idle time of all CPUs, from the first line of /proc/stat, excluding guest time. */
 function machineTime(text: string): number {
   const [first = ''] = text.split('\n');
   const ticks = first.trim().split(/\s+/).slice(1, 9).map(Number);
@@ -156,7 +156,7 @@ async function events({ engine, query, signal, stream }: Exchange): Promise<void
     channel: engine.cri.channel,
     clock: engine.clock,
     listStates: () => engine.runtime.listStates(),
-    // Events of all containers are wanted.
+    // Subscribe to the events of all containers.
     podUidOf: () => Promise.resolve(''),
   };
   const onEvent = ({ type, id }: RuntimeEvent) => {
@@ -193,7 +193,7 @@ async function events({ engine, query, signal, stream }: Exchange): Promise<void
       };
       response.write(`${JSON.stringify(event)}\n`);
     };
-    void show().catch(() => undefined); // the engine ends
+    void show().catch(() => undefined); // the runtime is shutting down
   };
   await watchEvents(source, onEvent, stop);
   response.end();

@@ -41,14 +41,14 @@ test('MEM-1 memory comes from as few NUMA nodes as possible, which are not share
   assert.deepEqual(wide.hints(request('b', 20)), [[{ nodes: 3, isPreferred: false }]]);
 });
 
-test('reserved memory is given by NUMA node', () => {
+test('reserved memory is specified per NUMA node', () => {
   assert.throws(() => parseReservedMemory('memory=1Gi'), /is not node:type=quantity/);
   const reserved = parseReservedMemory('0:memory=1Gi,hugepages-2Mi=64Mi;1:memory=512Mi');
   assert.deepEqual(reserved.get(0), { memory: 2 ** 30, 'hugepages-2Mi': 2 ** 26 });
   assert.deepEqual(reserved.get(1), { memory: 2 ** 29 });
 });
 
-test('a kubelet with the policy Static records the memory of a Guaranteed pod, and one without it refuses that record', async (t) => {
+test("the Static policy records a Guaranteed pod's memory, and a kubelet with another policy rejects that state", async (t) => {
   const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-memory-'));
   t.after(() => rm(rootDir, { recursive: true }));
   const { client, stop } = await startTestKubelet({ rootDir, flags: { 'memory-manager-policy': 'Static' } });

@@ -18,7 +18,7 @@ import {
   type NumaMemory,
 } from './core/memory-assignments.ts';
 
-/** Throws if the flags or an earlier kubelet's state do not fit the node. With the policy `None`, the part does nothing else. */
+/** Throws if the flags or the saved state do not fit the node. With the `None` policy, the part does nothing else. */
 export async function createPart({ facts, flags, folder, parts }: PartContext): Promise<OptionalPart> {
   const file = new StateFile<MemoryManagerState>(join(folder, 'memory_manager_state'), 'memory manager');
   if (choiceOf(flags, 'memory-manager-policy', ['None', 'Static']) === 'None') {
@@ -67,7 +67,7 @@ export function parseReservedMemory(text: string): ReadonlyMap<number, MemoryAmo
   );
 }
 
-/** Divides the node's memory evenly among its NUMA nodes. Throws unless they reserve as much together as the node does. */
+/** Divides the node's memory evenly among its NUMA nodes. Throws unless their reservations add up to the node's reservation. */
 function numaMemory(
   topology: CpuTopology,
   facts: NodeFacts,
@@ -87,7 +87,7 @@ function numaMemory(
   return nodes.map((node) => ({ node, total, reserved: reserved.get(node) ?? {} }));
 }
 
-/** The sum of the containers' limits. Init containers use the memory that those after them have not taken yet. */
+/** The sum of the containers' limits. Init containers reuse the memory of the containers that start after them. */
 function memoryRequest(pod: PodObject, name: string, containers: readonly PodContainer[]): MemoryRequest {
   const counted = podQosClass(pod) === 'Guaranteed' ? containers.filter(({ kind }) => kind !== 'init') : [];
   const amounts: Record<string, number> = {};

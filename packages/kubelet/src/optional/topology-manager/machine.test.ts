@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { flatTopology } from './core/cpu-topology.ts';
 import { nodeCpus } from './machine.ts';
 
-test('a lab’s nodes take different CPUs of the machine, or share those that there are', () => {
+test('a lab’s nodes use different CPUs of the machine, and share them if there are too few', () => {
   const machine = flatTopology(6);
   const ids = (count: number, name: string) => nodeCpus(machine, count, name).topology.map(({ id }) => id);
   assert.deepEqual(

@@ -1,4 +1,4 @@
-/** The CPUs and NUMA nodes of a lab's node: a part of the machine, or more than it has. */
+/** Maps a lab node's CPUs and NUMA nodes to the machine's. A node may have fewer or more CPUs than the machine. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type CpuSet, formatCpuSet, parseCpuSet, sorted } from '../../core/cpu-set.ts';
@@ -6,13 +6,13 @@ import { type Cpu, type CpuTopology, flatTopology } from './core/cpu-topology.ts
 
 export interface NodeCpus {
   readonly topology: CpuTopology;
-  /** The machine's CPUs behind those of the node, as the kernel wants them. */
+  /** Converts the node's CPUs to the machine's, in the kernel's list format. */
   toMachine(cpus: CpuSet): string;
 }
 
 /**
- * A node declares its number of CPUs. Nodes of one lab take different CPUs of the machine as long as there are enough. If the node has more
- * than the machine, several of its CPUs are the same one of the machine.
+ * The nodes of a lab get different CPUs of the machine as long as there are enough. If a node declares more CPUs than the machine has,
+ * several of them map to the same physical CPU.
  */
 export function nodeCpus(machine: CpuTopology, count: number, nodeName: string): NodeCpus {
   if (count > machine.length) {

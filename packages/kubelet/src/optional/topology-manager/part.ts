@@ -9,15 +9,17 @@ import { maskOf, type NodeMask, type TopologyHint } from './core/hints.ts';
 import { mergeHints, TOPOLOGY_POLICIES, type TopologyPolicy } from './core/merge-hints.ts';
 import { machineTopology, type NodeCpus, nodeCpus } from './machine.ts';
 
-/** The possible places of each resource. */
+/** The topology hints for each resource. */
 type Hints = readonly (readonly TopologyHint[])[];
 
-/** A manager of a resource that lies on NUMA nodes. */
+/** A manager of a resource with NUMA affinity. */
 interface HintProvider {
   hints(pod: PodObject, container: PodContainer): Hints;
   /** For all of these containers together. */
   podHints(pod: PodObject, containers: readonly PodContainer[]): Hints;
-  /** Prefers the NUMA nodes `nodes`. Throws if there is not enough, and returns a refusal that has a reason of its own. */
+  /**
+   * Prefers the NUMA nodes in `nodes`. Throws if there is not enough of the resource. May also return a rejection with a specific reason.
+   */
   assign(pod: PodObject, container: PodContainer, nodes: NodeMask | undefined): Refusal | undefined;
   readonly assignments: {
     podUids(): readonly string[];
@@ -56,7 +58,7 @@ export class TopologyManager implements OptionalPart {
     this.#workers = workers;
   }
 
-  /** Assigns what the pod's containers need for themselves. A pod that is refused has nothing. */
+  /** Allocates the exclusive resources of the pod's containers. A rejected pod keeps none. */
   async admit(pod: PodObject): Promise<Refusal | undefined> {
     // An earlier kubelet may have admitted this pod without starting it.
     for (const podUid of [...this.endedPods(), pod.metadata.uid]) this.#forget(podUid);
@@ -70,7 +72,7 @@ export class TopologyManager implements OptionalPart {
     if (this.#forget(podUid)) await this.#commit();
   }
 
-  /** Pods that have ended and still have CPUs or memory. */
+  /** Terminated pods that still hold CPUs or memory. */
   endedPods(): readonly string[] {
     const podUids = this.providers.flatMap(({ assignments }) => assignments.podUids());
     return podUids.filter((podUid) => !this.#workers.isActive(podUid));
@@ -94,7 +96,7 @@ export class TopologyManager implements OptionalPart {
     }
   }
 
-  /** Undefined if the policy accepts none of the places. */
+  /** Undefined if the policy accepts none of the hints. */
   #affinity(hintsOf: (provider: HintProvider) => Hints): TopologyHint | undefined {
     const allNodes = maskOf(this.cpus.topology.map(({ numaNode }) => numaNode));
     return mergeHints(this.#policy, allNodes, this.providers.flatMap(hintsOf));

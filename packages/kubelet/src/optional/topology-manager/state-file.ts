@@ -9,7 +9,7 @@ interface PolicyState {
 export class StateFile<State extends PolicyState> {
   readonly #path: string;
   readonly #manager: string;
-  /** One write after the other. */
+  /** Serializes the writes. */
   #saved: Promise<void> = Promise.resolve();
 
   constructor(path: string, manager: 'CPU manager' | 'memory manager') {
@@ -17,7 +17,7 @@ export class StateFile<State extends PolicyState> {
     this.#manager = manager;
   }
 
-  /** Gives `restore` the state of an earlier kubelet, if there is one. Throws if it was made by another policy or does not fit the node. */
+  /** Passes any saved state to `restore`. Throws if it was written with another policy or does not fit the node. */
   async load(policyName: string, restore?: (state: State) => void): Promise<void> {
     const text = await readState(this.#path);
     if (text === undefined) return;

@@ -53,7 +53,7 @@ export class CriClient {
   }
 }
 
-/** Gives a call's error the reason by which the kubelet decides what to do. */
+/** Converts a call's error to a `RuntimeError`, whose reason tells the kubelet how to react. */
 export async function withReason<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer;

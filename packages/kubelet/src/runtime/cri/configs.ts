@@ -1,4 +1,4 @@
-/** Converts the kubelet's configs to CRI's messages. Pure; upstream: `kuberuntime_container_linux.go`. */
+/** Converts the kubelet's configs to CRI's messages. Upstream: `kuberuntime_container_linux.go`. */
 import { kernelHostname } from '../../core/hosts-file.ts';
 import { LABEL, labelsOf, podLogFolder, SANDBOX_CONTAINER } from '../../core/names.ts';
 import {

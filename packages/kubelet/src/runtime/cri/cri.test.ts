@@ -42,7 +42,7 @@ const config: ContainerConfig = {
   },
 };
 
-test('runtimes are told apart by their sockets’ names', () => {
+test('runtimes are detected by their socket names', () => {
   const cases = [
     'unix:///run/containerd/containerd.sock',
     'unix:///var/run/crio/crio.sock',
@@ -51,7 +51,7 @@ test('runtimes are told apart by their sockets’ names', () => {
   assert.deepEqual(cases.map(isCriEndpoint), [true, true, false]);
 });
 
-test('a container is described as CRI wants it: user and group apart, an environment split once', () => {
+test("a container's CRI config has a separate user and group, and variables split at the first equals sign", () => {
   const message = containerMessage(config, 'node-1');
   const { securityContext, resources } = message.linux;
   assert.equal(securityContext.runAsUsername, 'app');
@@ -68,7 +68,7 @@ test('a container is described as CRI wants it: user and group apart, an environ
   });
 });
 
-test('people find a pod’s sandbox by the pod’s labels, and the kubelet by its own', () => {
+test("a sandbox has both the pod’s labels and the kubelet's", () => {
   const { pod, namespaces: shared } = config;
   const labels = { app: 'web', 'io.kubernetes.pod.uid': 'forged' };
   const message = sandboxMessage(
@@ -92,7 +92,7 @@ test('people find a pod’s sandbox by the pod’s labels, and the kubelet by it
   assert.equal(message.linux.securityContext.privileged, false);
 });
 
-test('a container that could not start has ended, with the runtime’s words', () => {
+test('a container that could not start is reported as exited, with the runtime’s message', () => {
   const record = containerRecord(
     {
       id: 'c',
@@ -116,7 +116,7 @@ test('a container that could not start has ended, with the runtime’s words', (
   assert.deepEqual([record.state, record.exitCode, record.error], ['exited', 128, 'no such program']);
 });
 
-test('the pod’s hosts file names itself and its aliases', () => {
+test('the pod’s hosts file has its own name and its aliases', () => {
   const hostAliases = [{ ip: '1.2.3.4', hostnames: ['a', 'b'] }];
   const text = hostsFile({ ips: ['10.0.0.2'], hostname: 'db-0', domainname: 'db.shop.svc', hostAliases });
   assert.match(text, /^10\.0\.0\.2\tdb-0\.db\.shop\.svc\tdb-0$/m);
@@ -164,7 +164,7 @@ describe('logs on disk', () => {
     return text();
   };
 
-  test('lines are joined that were written in pieces; tail and since count whole lines', async () => {
+  test('partial lines are joined, and tail and since count whole lines', async () => {
     const path = join(folder, '0.log');
     await writeFile(
       path,
@@ -179,7 +179,7 @@ describe('logs on disk', () => {
     assert.equal(parseLogLine(Buffer.from('nonsense')), undefined);
   });
 
-  test('the last lines are no more than were asked for, even if the container writes meanwhile', async () => {
+  test('tail returns no more lines than requested, even if the container is still writing', async () => {
     const path = join(folder, 'busy.log');
     const texts = Array.from({ length: 5_000 }, (_, i) => `${i} ${'x'.repeat(i % 70)}`);
     await writeFile(path, texts.map((text) => line(1, text)).join(''));
@@ -200,7 +200,7 @@ describe('logs on disk', () => {
       assert.equal((await read(path, { tailLines: count })).split('\n').length - 1, Math.min(count, 5_001));
   });
 
-  test('the files of a Docker engine are read too, whose rotated ones have numbers', async () => {
+  test("Docker's log files are read too, including numbered rotated ones", async () => {
     const path = join(folder, 'x-json.log');
     const entry = (log: string, second: number, stream = 'stdout') =>
       `${JSON.stringify({ log, stream, time: `2026-01-01T00:00:0${second}.5Z` })}\n`;
@@ -215,7 +215,7 @@ describe('logs on disk', () => {
     );
   });
 
-  test('a log is followed through its rotation until the container ends', async () => {
+  test('a log is followed across rotations until the container exits', async () => {
     const path = join(folder, '1.log');
     await writeFile(path, line(1, 'one'));
     let isRunning = true;
@@ -223,7 +223,8 @@ describe('logs on disk', () => {
     await eventually('the first line', () => text() === 'one\n');
     await appendFile(path, line(2, 'two'));
     await eventually('the second line', () => text() === 'one\ntwo\n');
-    // The runtime writes on to the old file until it has opened the new one, which is longer at once. Another one may follow soon.
+    // The runtime keeps writing to the old file until it has opened the new one, which immediately grows longer. Another rotation may
+    // follow soon.
     await rename(path, `${path}.20260101-000002`);
     await appendFile(`${path}.20260101-000002`, line(3, '3'));
     await writeFile(path, line(4, '4'.repeat(500)));

@@ -65,7 +65,7 @@ test('the error output of a command has none of ctr’s warnings', async (t) => 
   assert.equal(await text(stderr.end()), 'mine\n');
 });
 
-test('a pull gives containerd the login without an address, however the secret names the registry', async () => {
+test('a pull passes credentials without a server address, however the secret names the registry', async () => {
   const sent: object[] = [];
   const client = { callImages: async (_rpc: string, request: object) => void sent.push(request) };
   const images = criImages(client as unknown as CriClient, new Ctr('/none', '/none'), realClock);
@@ -84,7 +84,7 @@ test('a pull gives containerd the login without an address, however the secret n
   );
 });
 
-test('a client that disconnects during a command harms nobody else', async (t) => {
+test('a client that disconnects during a command does not affect others', async (t) => {
   const ctr = await scripted(t, 'echo started\nread -r line\nexit 3');
   const stdin = new PassThrough();
   const stdout = new PassThrough();
@@ -93,13 +93,13 @@ test('a client that disconnects during a command harms nobody else', async (t) =
   const code = ctr.exec('c', ['sh'], io);
   await new Promise((resolve) => stdout.once('data', resolve));
   stdout.on('error', () => undefined).destroy(new Error('the connection is closed'));
-  // An unhandled rejection would end the kubelet. It is reported in a later turn of the event loop, while the command still runs.
+  // An unhandled rejection would crash the kubelet. It is reported in a later event loop iteration, while the command is still running.
   await new Promise((resolve) => setTimeout(resolve, 20));
   stdin.end('\n');
   assert.equal(await code, 3);
 });
 
-test('an empty input ends, but only when the command runs, because ctr would miss it before', async (t) => {
+test('an empty stdin is only closed once the command is running, because ctr would miss an earlier EOF', async (t) => {
   const ctr = await scripted(
     t,
     `case "$6" in

@@ -1,4 +1,4 @@
-/** Uses containerd's own client for functions that CRI lacks: archives of images, and commands whose input ends. */
+/** Uses containerd's `ctr` for features that CRI lacks: image archives, and closing a command's stdin. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rmdir } from 'node:fs/promises';
@@ -39,8 +39,8 @@ export class Ctr {
   }
 
   /**
-   * The first words of a command for images. Since 2.0 ctr leaves the work to containerd and writes a progress display to its output,
-   * unless it gets `--local`, which 1.6 does not know.
+   * The leading arguments of an image command. Since 2.0, ctr delegates the work to containerd and prints a progress display unless it gets
+   * `--local`, which 1.6 does not support.
    */
   async #images(verb: 'import' | 'export' | 'tag' | 'push'): Promise<string[]> {
     const flags =
@@ -70,7 +70,7 @@ export class Ctr {
 
   /** Returns the names of the images in the archive. */
   async import(tar: Readable): Promise<string[]> {
-    // The archive may break while ctr is asked for its flags; the pipeline reports that afterwards.
+    // The archive stream may fail while ctr's flags are being detected. The pipeline reports that afterwards.
     tar.on('error', () => undefined);
     const output = await this.#run([...(await this.#images('import')), '-'], tar);
     return [...output.matchAll(/^unpacking (\S+)/gm)].map(([, name = '']) => name);
@@ -92,7 +92,7 @@ export class Ctr {
     await this.#run([...(await this.#images('push')), ...(isLocal ? ['--plain-http'] : []), ...login, name]);
   }
 
-  /** Writes an archive as `docker save` does. `begin` gives its target, and is only called if there is something to write. */
+  /** Writes an archive like `docker save`. `begin` returns the destination, and is only called if there is something to write. */
   async save(names: readonly string[], begin: () => Writable): Promise<void> {
     const exporting = await this.#images('export');
     const child = this.#spawn([...exporting, '--platform', `linux/${ARCH}`, '-', ...names]);
@@ -111,7 +111,7 @@ export class Ctr {
     else target.destroy();
   }
 
-  /** The command that mounts the files of a container that has ended. */
+  /** The command that mounts the files of a container that has exited. */
   async mountCommand(snapshot: string, folder: string): Promise<string[]> {
     return (await this.#run(['snapshots', 'mounts', folder, snapshot])).trim().split(/\s+/);
   }
@@ -139,7 +139,7 @@ export class Ctr {
     const input = io.stdin ?? Readable.from([]);
     input.pipe(child.stdin, { end: false });
     const endInput = async () => {
-      // ctr misses the end of an input that comes before the command runs. It holds any bytes back until then.
+      // ctr misses an EOF that arrives before the command is running, although it buffers any data until then.
       if (!input.readableDidRead) await this.#untilListed(id, execId, child);
       child.stdin.end();
     };
@@ -147,7 +147,7 @@ export class Ctr {
     const forward = (source: Readable, sink: Writable | undefined) =>
       sink === undefined ? Promise.resolve(void source.resume()) : pipeline(source, sink, { end: false });
     const errors = new OwnMessage();
-    // Settled from the start: a client that disconnects ends its streams before the command.
+    // Handle rejections from the start, because a client that disconnects closes its streams before the command exits.
     const outputs = Promise.allSettled([
       forward(child.stdout, io.stdout),
       forward(child.stderr.pipe(errors), io.stderr),
@@ -166,7 +166,7 @@ export class Ctr {
     }
   }
 
-  /** Waits until the container has the command among its processes. Most commands are over before it is asked. */
+  /** Waits until the command appears among the container's processes. Most commands exit before the first check. */
   async #untilListed(id: string, execId: string, child: ChildProcessWithoutNullStreams): Promise<void> {
     for (let asked = 0; asked < LISTINGS_MAX; asked++) {
       await delay(LISTING_MS);
@@ -179,7 +179,7 @@ export class Ctr {
 
 const OWN_PREFIX = 'ctr: ';
 
-/** Passes a command's error output on, but keeps what ctr itself says when the command could not start. */
+/** Forwards a command's stderr, but captures ctr's own error message if the command could not start. */
 class OwnMessage extends Transform {
   text = '';
   #isFirst = true;

@@ -7,7 +7,7 @@ import type { Channel } from '@kubelab/rpc/client';
 import type { RuntimeEvent } from '../types.ts';
 import { watchEvents } from './events.ts';
 
-test('the end of a container is told once the runtime shows it, and the end of a command in it never', async () => {
+test("a container's exit is reported once the runtime shows it, and the exit of an exec process never is", async () => {
   const clock = new FakeClock();
   const stream = Object.assign(new EventEmitter(), { cancel: () => stream.emit('end') });
   const channel = { serverStream: () => stream } as unknown as Channel;

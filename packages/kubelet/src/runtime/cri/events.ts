@@ -13,7 +13,7 @@ const TOPICS: Readonly<Record<string, RuntimeEvent['type']>> = {
   '/tasks/exit': 'died',
   '/tasks/oom': 'oom',
 };
-/** How long the runtime may need to record the end of a container after it has reported it. */
+/** How long the runtime may take to update a container's state after reporting its exit. */
 const RECORDED_MS_MAX = 5_000;
 const RECORDED_POLL_MS = 10;
 /** Upstream's relist interval, for runtimes without events. */
@@ -22,11 +22,11 @@ const RELIST_MS = 1_000;
 export interface EventSource {
   readonly channel: Channel;
   readonly clock: Clock;
-  /** Returns the uid of the container's pod; undefined if it is not one of this node. */
+  /** Returns the uid of the container's pod, or undefined if the container does not belong to this node. */
   readonly podUidOf: (id: string, type: RuntimeEvent['type']) => Promise<string | undefined>;
   /** Whether the runtime still shows the container or sandbox as running. */
   readonly isRunning?: (id: string) => Promise<boolean>;
-  /** Gets the pid of each container and sandbox while it runs. CRI only tells it together with the whole specification. */
+  /** Receives the pid of each running container and sandbox. CRI only returns a pid together with the whole spec. */
   readonly pids?: Map<string, number>;
   readonly listStates: () => Promise<readonly StateEntry[]>;
 }
@@ -70,7 +70,7 @@ async function followEvents(
     const bytes = Buffer.from(event.value);
     if (type === 'died') {
       const { containerId, id: ended } = exit.decode(bytes);
-      if (ended !== containerId) return; // the end of a command within the container
+      if (ended !== containerId) return; // an exec process has exited, not the container
     }
     const { containerId: id } = task.decode(bytes);
     if (type === 'started') pids?.set(id, start.decode(bytes).pid);
@@ -91,7 +91,7 @@ async function followEvents(
   signal.removeEventListener('abort', stop);
 }
 
-/** containerd reports the end of a process before the states that it lists show it. */
+/** containerd sends the exit event before its listed state shows the exit. */
 async function recorded({ clock, isRunning }: EventSource, id: string): Promise<void> {
   const sinceMs = clock.monotonic();
   for (let pauseMs = RECORDED_POLL_MS; clock.monotonic() - sinceMs < RECORDED_MS_MAX; pauseMs *= 2) {

@@ -16,7 +16,7 @@ export interface LogEntry {
 /** How a runtime writes its logs. */
 export interface LogFormat {
   readonly parse: (line: Buffer) => LogEntry | undefined;
-  /** Whether the names of rotated files are in the order of their ages, and not in the opposite one. */
+  /** Whether sorting the rotated files by name puts the oldest first. */
   readonly isOldestFirst: boolean;
 }
 
@@ -54,7 +54,7 @@ export interface ReadLogOptions extends LogOptions {
 /** A runtime writes its last lines into the old file while it opens the new one. */
 const REOPEN_MS = 100;
 
-/** One file of a log that rotation divides. It stays open, so that renaming or deleting it loses nothing. */
+/** One file of a rotated log. It stays open, so nothing is lost if it is renamed or deleted. */
 interface LogPart {
   readonly file: FileHandle;
   readonly inode: number;
@@ -98,7 +98,7 @@ export async function readLog(
   try {
     if (options.tailLines !== undefined) {
       const ends = await skipToTail(parts, options.tailLines, format);
-      // Lines that the container writes from now on would be more than were asked for.
+      // Lines that the container writes from now on would exceed the requested number.
       if (!options.follow) for (const [i, part] of parts.entries()) part.end = ends[i] ?? 0;
     }
     while (!signal.aborted) {
@@ -114,7 +114,7 @@ export async function readLog(
         continue;
       }
       if (hasEnded) return;
-      // After the end of the container the log is read once more, as it may have grown until then.
+      // After the container has exited, the log is read once more to get its last lines.
       if (parts.at(-1)?.offset === before) hasEnded = !(await options.isRunning());
       if (!hasEnded) await changeOf(path, signal);
     }
@@ -127,7 +127,7 @@ function isWithin(time: number, { sinceMs = -Infinity, untilMs = Infinity }: Log
   return time >= sinceMs && time <= untilMs;
 }
 
-/** The log's files, oldest first: rotated ones such as `0.log.20260101-120000`, without compressed ones, and the present one. */
+/** The log's files, oldest first: rotated ones such as `0.log.20260101-120000`, without compressed ones, and the current one. */
 async function logFiles(path: string, { isOldestFirst }: LogFormat): Promise<string[]> {
   const names = await readdir(dirname(path)).catch((): string[] => []);
   const own = `${basename(path)}.`;
@@ -161,7 +161,7 @@ async function inodeOf(path: string): Promise<number | undefined> {
 /** The files that follow this one. If it was deleted, all others are newer. */
 async function newerParts(path: string, last: LogPart | undefined, format: LogFormat): Promise<LogPart[]> {
   const present = await inodeOf(path);
-  // Between two files the runtime goes on writing to the old one.
+  // During a rotation, the runtime keeps writing to the old file.
   if (present === undefined || present === last?.inode) return [];
   const parts = await openParts(path, format);
   const known = parts.findIndex(({ inode }) => inode === last?.inode) + 1;
@@ -173,7 +173,7 @@ async function closeAll(parts: readonly LogPart[]): Promise<void> {
   await Promise.all(parts.map(({ file }) => file.close()));
 }
 
-/** Reads the complete lines that follow the part's offset, many at a time, and moves it behind them. */
+/** Reads the complete lines after the part's offset in batches, and advances the offset. */
 async function readPart(
   part: LogPart,
   onLines: (lines: readonly Buffer[]) => Promise<void>,

@@ -1,4 +1,4 @@
-/** Converts CRI's responses to the kubelet's types. Pure. */
+/** Converts CRI's responses to the kubelet's types. */
 import { LABEL, podOf } from '../../core/names.ts';
 import type { AppliedResources, ContainerRecord, ImageInfo, PodSandbox } from '../types.ts';
 import { RESOURCES_ANNOTATION, TERMINAL_ANNOTATION } from './configs.ts';
@@ -63,7 +63,7 @@ export function containerRecord(status: ContainerStatus, sandboxId: string, sche
   };
 }
 
-/** Whether the container was created with a terminal, which CRI itself does not tell. */
+/** Whether the container was created with a terminal, which CRI does not report. */
 export function hasTerminal({ annotations }: ContainerStatus): boolean {
   return annotations[TERMINAL_ANNOTATION] === 'true';
 }

@@ -1,4 +1,4 @@
-/** Runs commands in containers with all options, and sends signals, by containerd's own interface: CRI has neither. */
+/** Uses containerd's own API to run commands with all options and to send signals, neither of which CRI supports. */
 import { execFile } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -86,11 +86,11 @@ export class Tasks {
           io.stdin.pipe(input);
           // The pipe alone would stay open, because containerd has it open as well.
           input.once('finish', () => {
-            this.#call('CloseIO', { ...place, stdin: true }).catch(() => undefined); // the command has just ended
+            this.#call('CloseIO', { ...place, stdin: true }).catch(() => undefined); // the command has just exited
           });
         }
         io.onResize(({ width, height }) => {
-          this.#call('ResizePty', { ...place, width, height }).catch(() => undefined); // the command has just ended
+          this.#call('ResizePty', { ...place, width, height }).catch(() => undefined); // the command has just exited
         });
         const { exitStatus } = await this.#call<{ exitStatus: number }>('Wait', place);
         await Promise.all(ends);
@@ -113,11 +113,11 @@ export class Tasks {
 
 interface Output {
   readonly socket: Socket;
-  /** Closes this side's own writing end, after which the pipe ends with the command. */
+  /** Closes this process's write end, so that the pipe reaches EOF when the command exits. */
   readonly letGo: () => void;
 }
 
-/** Opens a named pipe for reading. It would end at once if nobody had it open for writing. */
+/** Opens a named pipe for reading. It would reach EOF immediately if no process had it open for writing. */
 function outputOf(path: string): Output {
   const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   let writer: number | undefined = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** The name of the one hierarchy of cgroup v2, where version 1 has the names of controllers. */
+/** The name used for cgroup v2's single hierarchy, in place of v1's controller names. */
 export const UNIFIED = '';
 
 interface Mount {
@@ -23,7 +23,7 @@ export async function cgroupFolders(membership: string, root: string): Promise<M
   mountsByRoot.set(root, mounts);
   const folders = new Map<string, string>();
   for (const [, names = '', path = ''] of membership.matchAll(/^\d+:([^:\n]*):(.+)$/gm)) {
-    // In version 2, the node's own processes are in a leaf beside its containers.
+    // In cgroup v2, the node's own processes are in a leaf cgroup next to its containers.
     const cgroup = names === UNIFIED ? path.replace(/\/init$/, '') : path;
     for (const name of names.split(',')) {
       const mount = mounts.findLast(

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { statsV2 } from './cgroup-stats.ts';
 
-test('figures of cgroup v2 have the units of version 1', async (t) => {
+test('cgroup v2 statistics are converted to the units of v1', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'cgroup-'));
   t.after(() => rm(folder, { recursive: true }));
-  assert.equal(statsV2(folder, 5), undefined); // the container has just ended
+  assert.equal(statsV2(folder, 5), undefined); // the container has just exited
   const files = {
     'memory.current': '5000\n',
     'memory.stat': 'anon 3000\nfile 1900\ninactive_file 1000\npgfault 7\npgmajfault 2\n',
@@ -30,7 +30,7 @@ test('figures of cgroup v2 have the units of version 1', async (t) => {
     pageFaults: 7,
     majorPageFaults: 2,
   });
-  // The root of the machine has no figure of its own.
+  // The machine's root cgroup has no usage figure.
   await rm(join(folder, 'memory.current'));
   assert.equal(statsV2(folder, 5)?.memoryBytes, 4900);
 });

@@ -12,7 +12,7 @@ const NANOSECONDS_A_TICK = 10_000_000;
 
 /**
  * Reads the kernel's counters for a process's cgroup and everything below it, because the engine would take a second for each container.
- * Undefined if the process has ended, or does not belong to the container any more. `root` is the folder that has `proc` and `sys`.
+ * Undefined if the process has exited, or does not belong to the container any more. `root` is the folder that has `proc` and `sys`.
  */
 export async function cgroupStats(
   pid: number,
@@ -20,7 +20,7 @@ export async function cgroupStats(
   containerId = '',
   root = '/',
 ): Promise<ContainerStats | undefined> {
-  // This one may wait for a lock that the start of a container holds. The counters are read synchronously, which costs much less.
+  // This read may block on a lock that is held during a container start. The counters are read synchronously, which is much cheaper.
   const membership = await readFile(join(root, `proc/${pid}/cgroup`), 'utf8').catch(() => undefined);
   if (membership?.includes(containerId) !== true) return undefined;
   const folders = await cgroupFolders(membership, root);
@@ -85,7 +85,7 @@ export function statsV2(folder: string, nowMs: number): Counted | undefined {
   };
 }
 
-/** Memory that can be freed at once does not belong to the working set. */
+/** Memory that can be freed immediately does not belong to the working set. */
 function memoryFigures(memoryBytes: number, inactiveBytes: number) {
   return { memoryBytes, workingSetBytes: Math.max(0, memoryBytes - inactiveBytes) };
 }

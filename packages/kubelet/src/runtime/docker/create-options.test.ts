@@ -30,7 +30,7 @@ const config = (seccomp: SeccompProfile): ContainerConfig => ({
   },
 });
 
-test('security options: a profile goes as text, and where files are labelled containers are let to their volumes', () => {
+test('a seccomp profile is passed as text, and containers can access their volumes under SELinux', () => {
   const options = (seccomp: SeccompProfile, engine = {}) =>
     containerOptions('s', config(seccomp), 'node-1', engine).HostConfig?.SecurityOpt;
   assert.deepEqual(options({ type: 'unconfined' }), ['no-new-privileges', 'seccomp=unconfined']);
@@ -45,7 +45,7 @@ test('a CPU limit is a quota, which may be more than the machine has', () => {
   assert.deepEqual([CpuPeriod, CpuQuota, NanoCpus], [100_000, 800_000, undefined]);
 });
 
-test('what is mounted below a read-only volume stays writable, unless the pod asks otherwise', () => {
+test('mounts below a read-only volume stay writable, unless the pod requests otherwise', () => {
   const mount = { hostPath: '/a', containerPath: '/a', readOnly: true, propagation: 'private' } as const;
   const mounts = [mount, { ...mount, recursiveReadOnly: 'Enabled' } as const, { ...mount, readOnly: false }];
   const options = containerOptions('s', { ...config({ type: 'unconfined' }), mounts }, 'n').HostConfig

@@ -1,4 +1,4 @@
-/** Converts the kubelet's configs to the engine's options for new containers. Pure. */
+/** Converts the kubelet's configs to the engine's options for new containers. */
 import { kernelHostname } from '../../core/hosts-file.ts';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
 import { containerName, LABEL, labelsOf, SANDBOX_CONTAINER } from '../../core/names.ts';
@@ -151,7 +151,7 @@ function mountOption(mount: Mount) {
   };
 }
 
-/** Engines from 25 on make mounts below a read-only one read-only as well, unless told otherwise. Earlier ones ignore these fields. */
+/** Docker 25 and later make read-only mounts recursive by default. Earlier versions ignore these fields. */
 function recursionOption({ recursiveReadOnly }: Mount): object {
   if (recursiveReadOnly === undefined) return { ReadOnlyNonRecursive: true };
   return recursiveReadOnly === 'Enabled' ? { ReadOnlyForceRecursive: true } : {};

@@ -29,14 +29,14 @@ async function taken(
   return read;
 }
 
-test('the engine’s output is taken apart, however it is cut', async () => {
+test('Docker’s output is demultiplexed regardless of chunk boundaries', async () => {
   const frames = [frame(1, 'out 1\n'), frame(2, 'oops\n'), frame(1, ''), frame(1, 'out 2\n')];
   for (const bytes of [1, 3, 9, 1000]) {
     assert.deepEqual(await taken(frames, bytes), ['out 1\nout 2\n', 'oops\n']);
   }
 });
 
-test('a long line, which comes in pieces, has one time', async () => {
+test('a long line that spans several chunks has one timestamp', async () => {
   const at = (second: number) => `2026-01-01T00:00:0${second}.000000000Z `;
   const frames = [
     frame(1, `${at(1)}long `),

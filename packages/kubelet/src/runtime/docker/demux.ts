@@ -7,7 +7,7 @@ const NEWLINE = 10;
 const TIMESTAMP_BYTES = 31;
 
 export interface DemuxOptions {
-  /** Each piece of the engine's log begins with its time. For long lines in several pieces, only the first one is kept. */
+  /** Each chunk of Docker's log starts with a timestamp. If a long line spans several chunks, only the first timestamp is kept. */
   readonly hasTimestamps?: boolean;
 }
 
@@ -58,7 +58,7 @@ export function demuxer(
   }
 }
 
-/** Resolves when the sink has room again. */
+/** Resolves when the sink has drained. */
 export function write(sink: Writable, piece: Buffer): Promise<void> {
   if (sink.destroyed || sink.write(piece)) return Promise.resolve();
   return new Promise((resolve) => {

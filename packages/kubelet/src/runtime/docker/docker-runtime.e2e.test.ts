@@ -68,7 +68,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
     await own?.remove();
   });
 
-  test('a pod is a pause container under upstream names, and apps share its network', async () => {
+  test("a pod has a pause container with upstream's naming, and its containers share that network", async () => {
     const events: RuntimeEvent[] = [];
     const stop = new AbortController();
     const watching = runtime.subscribe((event) => events.push(event), stop.signal);
@@ -106,7 +106,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
     await watching;
   });
 
-  test('limits are enforced, and a container past its memory says OOMKilled', async () => {
+  test('limits are enforced, and a container that exceeds its memory limit is OOMKilled', async () => {
     const sandbox = await runtime.runPodSandbox(sandboxConfig('u2'));
     const id = await runtime.createContainer(
       sandbox.id,
@@ -124,7 +124,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
     await runtime.removePodSandbox(sandbox.id);
   });
 
-  test('exec takes stdin, gives both outputs apart and the exit code; a timeout is told', async () => {
+  test('exec accepts stdin, returns stdout, stderr and the exit code, and reports a timeout', async () => {
     const sandbox = await runtime.runPodSandbox(sandboxConfig('u3'));
     const id = await runtime.createContainer(sandbox.id, containerConfig('u3', ['sleep', '100']));
     await runtime.startContainer(id);
@@ -153,7 +153,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
     await runtime.removePodSandbox(sandbox.id);
   });
 
-  test('what cannot start says why, and what is gone is gone without complaint', async () => {
+  test('a start failure has a reason, and removing a missing container succeeds', async () => {
     const sandbox = await runtime.runPodSandbox(sandboxConfig('u4'));
     const id = await runtime.createContainer(sandbox.id, containerConfig('u4', ['/no/such/thing']));
     await assert.rejects(runtime.startContainer(id), {

@@ -53,7 +53,7 @@ export interface DockerRuntimeOptions {
 }
 
 const HTTP_CONFLICT = 409;
-/** Time limit for stopping a pause container, which ends at once. */
+/** Timeout for stopping a pause container, which ends immediately. */
 const PAUSE_STOP_SECONDS = 2;
 
 /** Runs containers with a Docker engine. A pod consists of a pause container, whose namespaces the others join. */
@@ -169,8 +169,8 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
 }
 
 /**
- * An engine uses user namespaces either for all of its containers or for none. SELinux was written according to Docker's documentation,
- * and not tested on a machine that has it.
+ * Docker uses user namespaces either for all containers or for none. SELinux support follows Docker's documentation, and has not been
+ * tested on a machine with SELinux.
  */
 async function featuresOf(engine: Engine): Promise<EngineFeatures> {
   const { SecurityOptions = [] } = (await call(engine.info())) as { SecurityOptions?: string[] };

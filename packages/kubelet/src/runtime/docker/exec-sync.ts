@@ -7,10 +7,10 @@ import { call, type Engine } from './engine.ts';
 
 /** Longer output of a probe or hook is cut off. */
 const EXEC_OUTPUT_BYTES_MAX = 10 * 1024;
-/** The longest delay of a timer, for hooks without a time limit. */
+/** The longest delay of a timer, for hooks without a timeout. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
-/** Runs a command until it ends. After its time limit it is killed together with its descendants. */
+/** Runs a command to completion. On a timeout, it is killed together with its descendants. */
 export async function execSync(
   engine: Engine,
   id: string,
@@ -39,7 +39,7 @@ export async function execSync(
     timeout.removeEventListener('abort', stop);
   }
   if (timeout.aborted) {
-    // The engine has no call to end it, and closing the connection leaves the process running in the container.
+    // Docker has no API to kill an exec process, and closing the connection leaves it running in the container.
     const { Pid, Running } = (await call(exec.inspect())) as { Pid?: number; Running: boolean };
     if (Running && Pid !== undefined && Pid > 0) await killProcessTree(id, Pid);
     return { exitCode: -1, output, timedOut: true };

@@ -14,11 +14,11 @@ function parseJsonLine(line: Buffer): LogEntry | undefined {
     if (stream !== 'stdout' && stream !== 'stderr') return undefined;
     return { time: withNanoseconds(time), stream, text: Buffer.from(log) };
   } catch {
-    return undefined; // written in part when the engine was killed
+    return undefined; // a partial line from when Docker was killed
   }
 }
 
-/** The engine leaves out zeros at the end, which it shows in its own answers. */
+/** Docker's log files omit trailing zeros, but its API includes them. */
 function withNanoseconds(time: string): string {
   const [, seconds = '', fraction = ''] = /^([^.Z]+)(?:\.(\d+))?Z$/.exec(time) ?? [];
   return seconds === '' ? time : `${seconds}.${fraction.padEnd(9, '0')}Z`;

@@ -23,7 +23,7 @@ for (const [arch, emulator] of Object.entries(EMULATORS)) {
         ? false
         : `${emulator} is not installed`;
 
-  test(`the pause program runs on ${arch} until it is asked to end`, { skip }, async (t) => {
+  test(`the pause program runs on ${arch} until it is signalled to exit`, { skip }, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'pause-'));
     t.after(() => rm(folder, { recursive: true }));
     const path = join(folder, 'pause');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limitedCapabilities, withPrivileges } from './privileged.ts';
 
-test('a node without all capabilities gives its privileged containers those that it has', () => {
+test('a node without all capabilities gives privileged containers the ones that it has', () => {
   const status = (mask: string) => `Name:\tkubelet\nCapBnd:\t${mask}\n`;
   assert.equal(limitedCapabilities(status('000001ffffffffff'), 40), undefined);
   const own = limitedCapabilities(status('000001fffeffffff'), 40);
@@ -11,7 +11,7 @@ test('a node without all capabilities gives its privileged containers those that
   assert.deepEqual(limitedCapabilities(status('0000000000200001'), 40), ['CHOWN', 'SYS_ADMIN']);
 });
 
-test('what a privileged container has beside its privileges stays', () => {
+test("a privileged container's other options are kept", () => {
   const options = { Image: 'a', HostConfig: { Privileged: true, NetworkMode: 'host', SecurityOpt: ['x=y'] } };
   assert.equal(withPrivileges(options, undefined), options);
   assert.deepEqual(withPrivileges(options, { Privileged: false, CapAdd: ['SYS_ADMIN'] }).HostConfig, {

@@ -1,4 +1,4 @@
-/** Privileged containers on a node that does not have all capabilities itself, as a node in a container. */
+/** Supports privileged containers on a node that lacks some capabilities, such as a node that is itself a container. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
@@ -10,9 +10,9 @@ const CAPABILITIES = (
   'SYS_ADMIN SYS_BOOT SYS_NICE SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL ' +
   'SETFCAP MAC_OVERRIDE MAC_ADMIN SYSLOG WAKE_ALARM BLOCK_SUSPEND AUDIT_READ'
 ).split(' ');
-/** Since this version the engine itself gives no more than it has. */
+/** From this version on, Docker only grants the capabilities that it has itself. */
 const LIMITING_VERSION = 23;
-/** Folders of `/dev` that each container has of its own. */
+/** Folders in `/dev` that are private to each container. */
 const OWN_DEVICES = new Set(['pts', 'shm', 'fd', 'mqueue', 'console', 'ptmx']);
 const DEVICES_MAX = 1000;
 
@@ -25,8 +25,8 @@ export function limitedCapabilities(status: string, lastNumber: number): readonl
 }
 
 /**
- * What replaces `Privileged` where the engine would ask the kernel for more than the node has, which then refuses the container. Undefined
- * where the engine can do it.
+ * The settings to use instead of `Privileged` if Docker would request capabilities that the node lacks, which the kernel rejects. Returns
+ * undefined if `Privileged` works.
  */
 export async function privilegedReplacement(engineVersion: string): Promise<HostConfig | undefined> {
   if (Number.parseInt(engineVersion, 10) >= LIMITING_VERSION) return undefined;

@@ -6,7 +6,7 @@ async function* report(...chunks: string[]): AsyncGenerator<string> {
   yield* chunks;
 }
 
-test('a pull or load that fails half-way is a failure, though the engine had answered 200', async () => {
+test('a pull or load that fails midway is an error, although Docker responded with 200', async () => {
   const broken = report(
     '{"status":"Pulling fs layer"}\n{"errorDetail":{"mess',
     'age":"no space left on device"}}\n',
@@ -16,7 +16,7 @@ test('a pull or load that fails half-way is a failure, though the engine had ans
   await assert.rejects(readProgress(report('{"status":"Pull')), /ends in the middle/);
 });
 
-test('what a load made is known by name, or by id', async () => {
+test('loaded images are identified by name or id', async () => {
   const said = await readProgress(
     report('{"stream":"Loaded image: web:1\\n"}\n', '{"stream":"Loaded image ID: sha256:7\\n"}\n'),
   );

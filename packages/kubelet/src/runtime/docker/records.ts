@@ -1,4 +1,4 @@
-/** Converts the engine's responses to the kubelet's types. Pure. */
+/** Converts the engine's responses to the kubelet's types. */
 import type { ContainerInspectInfo, ImageInspectInfo } from 'dockerode';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { attemptOf, LABEL, podOf } from '../../core/names.ts';
@@ -19,7 +19,7 @@ export function isSandbox(labels: Labels): boolean {
   return labels[LABEL.type] === 'podsandbox';
 }
 
-/** Its addresses of the families that pods of this cluster have, in the same order. */
+/** The sandbox's addresses for the cluster's IP families, in the same order. */
 export function addressesOf(
   { NetworkSettings }: Pick<ContainerInspectInfo, 'NetworkSettings'>,
   families: readonly IpFamily[],

@@ -25,7 +25,7 @@ export async function exec(
     }),
   );
   const connection = await call(process.start({ hijack: true, stdin: io.stdin !== undefined, Tty: tty }));
-  // A size that arrives before the process has its terminal is refused; the next one will be accepted.
+  // A resize fails if the process has no terminal yet. The next one will succeed.
   io.onResize(({ width, height }) => void process.resize({ w: width, h: height }).catch(() => undefined));
   await converse(connection, tty, io);
   const { ExitCode } = await call(process.inspect());

@@ -1,4 +1,4 @@
-/** How long a simulated container runs. Pure. */
+/** How long a simulated container runs. */
 import type { ContainerConfig } from '../types.ts';
 
 export interface HollowRun {
@@ -11,8 +11,8 @@ export const RUN_SECONDS = 'hollow.kubelab.dev/run-seconds';
 export const EXIT_CODE = 'hollow.kubelab.dev/exit-code';
 
 /**
- * Containers that are expected to end (init containers, and those of pods that are not always restarted, such as in Jobs) end at once,
- * unless an annotation sets a time. All others run until they are stopped.
+ * Containers that are expected to exit, such as init containers and those of Jobs, exit immediately unless an annotation sets a duration.
+ * All others run until they are stopped.
  */
 export function hollowRun({
   name: container,

@@ -39,7 +39,7 @@ export class HollowRuntime implements Runtime {
   readonly #containers = new Map<string, ContainerRecord>();
   readonly #listeners = new Set<(event: RuntimeEvent) => void>();
   readonly #images = new Set<string>();
-  /** The planned end of containers that were created and not started yet. */
+  /** The planned exits of containers that have been created but not started. */
   readonly #runs = new Map<string, HollowRun>();
   readonly #timers = new Map<string, Timer>();
 
@@ -51,7 +51,7 @@ export class HollowRuntime implements Runtime {
     return 'hollow://1';
   }
 
-  /** Without processes, no restriction can be broken. */
+  /** There are no processes, so every security restriction is trivially met. */
   async features() {
     return { appArmor: true, seLinux: true, userNamespaces: true };
   }
@@ -141,7 +141,7 @@ export class HollowRuntime implements Runtime {
     this.#containers.set(id, { ...this.#container(id), resources });
   }
 
-  /** Ends a container as if its process had ended by itself, for tests and drills. */
+  /** Simulates the exit of a container's process, for tests and exercises. */
   exit(id: string, exitCode: number): void {
     this.#end(this.#container(id), exitCode);
   }
@@ -218,7 +218,7 @@ export class HollowRuntime implements Runtime {
   async exportImage(): Promise<Readable> {
     const { pack } = await import('tar-stream');
     const tar = pack();
-    tar.finalize(); // an image without processes needs no files either
+    tar.finalize(); // hollow containers need no image files
     return Readable.from(tar);
   }
   async listImages(): Promise<readonly ImageInfo[]> {
@@ -267,7 +267,7 @@ export class HollowRuntime implements Runtime {
     for (const listener of this.#listeners) queueMicrotask(() => listener(event));
   }
 
-  /** The same number in the node's pod range of each family. */
+  /** Finds an address at the same offset in the node's pod CIDR of each family. */
   #freeIps(): Pick<PodSandbox, 'ip' | 'moreIps'> {
     const networks = splitList(this.#options.podCidr() ?? '').flatMap((cidr) => parseNetwork(cidr) ?? []);
     const [primary, ...others] = networks;

@@ -7,7 +7,7 @@ import type { Runtime } from '../../runtime/types.ts';
 import { DiskMetrics } from './disk-metrics.ts';
 import { declaredSample } from './figures.ts';
 
-test('what containers write is told by container, and measured once a minute', async () => {
+test('disk usage is reported per container, and measured once a minute', async () => {
   const clock = new FakeClock();
   let reads = 0;
   const containerDiskBytes = async () => 4096 * ++reads;

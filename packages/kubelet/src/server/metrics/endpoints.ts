@@ -66,7 +66,7 @@ export class MetricsEndpoints {
     return statsSummary({ ...figures, fileBytes, nowMs: this.#deps.clock.now() }, pods, volumes);
   }
 
-  /** The metrics of the page after `/metrics/`; undefined for an unknown one. */
+  /** The metrics for the path below `/metrics/`, or undefined if the path is unknown. */
   async families(page: string | undefined): Promise<MetricFamily[] | undefined> {
     const { machine, probes } = this.#deps;
     switch (page) {

@@ -31,7 +31,7 @@ function runtimeId(containerId: string): string {
   return containerId.replace(/^[^:]*:\/\//, '');
 }
 
-/** The measurements of each pod's running containers. Without a sampler, their requests stand in. */
+/** The measurements of each pod's running containers. Without a sampler, their requests are used instead. */
 export function podFigures(
   pods: readonly PodObject[],
   sampler: StatsSampler | undefined,

@@ -41,7 +41,7 @@ function runtime(clock: FakeClock, cpuSeconds: () => number): Runtime {
   } as unknown as Runtime;
 }
 
-test('CPU usage is the rate since the last measurement, and at first that of the whole life', async () => {
+test('CPU usage is the rate since the last measurement, or initially since the container started', async () => {
   const clock = new FakeClock(START_MS + 10_000);
   let used = 5;
   const sampler = new StatsSampler({ runtime: runtime(clock, () => used), clock, log: silentLogger });

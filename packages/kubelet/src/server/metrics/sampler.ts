@@ -2,7 +2,7 @@ import type { Clock, Logger } from '@kubelab/component-base';
 import { repeat } from '../../loops.ts';
 import type { ContainerStats, Runtime } from '../../runtime/types.ts';
 
-/** The counters of a container or the node, and its present CPU usage. */
+/** The counters of a container or the node, and its current CPU usage. */
 export interface Sample extends ContainerStats {
   /** In billionths of a core; undefined until there are two measurements. */
   readonly usageNanoCores: number | undefined;
@@ -11,7 +11,7 @@ export interface Sample extends ContainerStats {
 }
 
 const PERIOD_MS = 10_000;
-/** Requests get measurements that are not older than this. */
+/** The maximum age of a measurement that is returned to a request. */
 const FRESH_MS = 2_000;
 /** A rate over a shorter time would not be precise. */
 const WINDOW_MS_MIN = 5_000;

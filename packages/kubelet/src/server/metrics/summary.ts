@@ -99,7 +99,7 @@ function network(sample: Sample | undefined) {
   return { network: { time: rfc3339(sample.atMs), ...first, interfaces } };
 }
 
-/** The size of the volumes that end with the pod. */
+/** The size of the pod's ephemeral volumes. */
 function localBytes({ spec }: PodFigures['pod'], found: VolumesOfPod): number {
   const isLocal = (name: string) =>
     spec.volumes?.some(

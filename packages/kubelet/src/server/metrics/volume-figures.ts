@@ -2,12 +2,12 @@ import type { Clock, MetricFamily, MetricSample } from '@kubelab/component-base'
 import type { PodObject } from '../../core/types.ts';
 import type { UsageFigures, VolumeUsage } from '../../volumes/volume-usage.ts';
 
-/** Drivers are asked no more often than this, as upstream. */
+/** The minimum interval between calls to a driver, as in upstream. */
 const FRESH_MS = 60_000;
 
 export interface VolumeFiguresDeps {
   readonly clock: Clock;
-  /** Volumes of a pod, as they are now. */
+  /** The current usage of a pod's volumes. */
   volumeUsage(pod: PodObject): Promise<readonly VolumeUsage[]>;
 }
 

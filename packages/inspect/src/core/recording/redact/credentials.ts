@@ -1,4 +1,4 @@
-/** Recognizes credentials that are in no Secret, by their form or by the name beside them. This is best effort. */
+/** Recognizes credentials outside Secrets by their format or by an adjacent name. This is best effort. */
 import { fieldOf } from '../delta.ts';
 import type { Span } from './bytes.ts';
 
@@ -6,7 +6,7 @@ import type { Span } from './bytes.ts';
 const WORDS =
   'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|account|private|secret)[._-]?key|' +
   'key-data|secret_key_base|requirepass|masterauth|[._-]pass|;pwd';
-/** These count in capitals only, because `cache_key` and `topologyKey` are harmless. */
+/** These only match in uppercase, because `cache_key` and `topologyKey` are harmless. */
 const VARIABLES = '_(?:KEY|PASS|PWD)';
 const SECRET_NAME = new RegExp(`(?:${WORDS})$`, 'i');
 const SECRET_VARIABLE = new RegExp(`${VARIABLES}$`);
@@ -14,7 +14,7 @@ const QUOTED = String.raw`"(?:[^"\\\n]|\\.){0,4096}"|'[^'\n]{0,4096}'`;
 const AFTER_QUOTED_KEY = String.raw`["'][ \t]{0,80}[:=][ \t]{0,80}(?![{[ \t]|null\b|true\b|false\b)`;
 const MYSQL = String.raw`\b(?:mysql|mariadb)[\w-]{0,10}`;
 
-/** The ways to give a value to a name that ends in `name`. */
+/** Patterns that assign a value to a name that ends in `name`. */
 function assignments(name: string, flags: string): RegExp[] {
   return [
     // `name=x`, `name = x` and `"name": x`.

@@ -69,7 +69,7 @@ export const ENCODINGS: readonly Encoding[] = [
   },
 ];
 
-/** Random base64 is 40% capitals and 40% small letters, with few that form words. Names and paths are mostly words, or of one case. */
+/** Random base64 is 40% uppercase and 40% lowercase letters, and rarely forms words. Names and paths are mostly words, or in one case. */
 function looksRandom(run: string): boolean {
   if (run.length < BLOB_CHARACTERS_MIN) return false;
   return (

@@ -55,7 +55,7 @@ export const ESCAPINGS: readonly Escaping[] = [
   { pattern: /\0/g, decode: () => '' },
 ];
 
-/** YAML wraps a long value at a space, or anywhere after a backslash. Unlike the escapings, this spans lines. */
+/** YAML wraps a long value at a space, or anywhere after a backslash. Unlike the escapes above, this spans lines. */
 export const FOLDING: Escaping = {
   pattern: /\\\r?\n[ \t]*(?:\\(?= ))?|\r?\n[ \t]+/g,
   requires: '\n',

@@ -15,7 +15,7 @@ const TABLE_BITS = 21;
 
 export class KnownValues {
   readonly #pieces = new Set<string>();
-  /** For each hash of four bytes, a bit for each length that a piece with this beginning has. */
+  /** For each hash of four bytes, a bit mask of the lengths of the pieces that start with those bytes. */
   readonly #lengths = new Int32Array(2 ** TABLE_BITS);
   /** Marks the hash of each piece's first and last four bytes, which rules out most candidates without a lookup in the set. */
   readonly #ends = new Uint8Array(2 ** TABLE_BITS);

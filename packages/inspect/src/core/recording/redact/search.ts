@@ -53,7 +53,7 @@ export class Search {
     return spans;
   }
 
-  /** Tries the escapings in every order. Most orders lead to a text that was already `seen`. */
+  /** Tries the escape formats in every order. Most orders produce a text that was already `seen`. */
   #unescaping(bytes: string, context: Context & { readonly budget: Budget }, seen: Set<string>): Span[] {
     return ESCAPINGS.flatMap((escaping) => {
       if (context.budget.bytesLeft < 0) return [];
@@ -80,7 +80,7 @@ export class Search {
         if (isUnsafe === undefined) {
           const budget = context.budget ?? budgetFor(run);
           isUnsafe = this.#isUnsafe(run, encoding, budget);
-          // An exhausted budget says nothing about this run in another place.
+          // The result is not cached if the budget ran out, because the same run may be harmless elsewhere.
           if (budget.bytesLeft >= 0) verdicts.set(run, isUnsafe);
         }
         if (isUnsafe) spans.push(span);

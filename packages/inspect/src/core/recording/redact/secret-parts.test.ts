@@ -5,7 +5,7 @@ import { Cleaner, LEFT_OUT } from '../clean.ts';
 
 type Value = string | Buffer;
 
-/** An ordinary word is only found by its place in a value. A generated one is found anywhere. */
+/** An ordinary word is only found by its position in a value. A generated one is found anywhere. */
 const WORD = 'hunterseven';
 const GENERATED = 'Xk29vLq8Zr4m';
 const base64 = (value: Value) => Buffer.from(value).toString('base64');
@@ -42,20 +42,20 @@ for (const [what, [value, printed]] of Object.entries(CASES))
     assert.equal(knowing(value).cleanLog(`got ${printed} here`), `got ${LEFT_OUT} here`);
   });
 
-test('the ordinary words of a value stay', () => {
+test('ordinary words in a value are kept', () => {
   const value = 'url: postgres://db.production.svc:5432/warehouse\nresolveTimeout: 2020-01-01T10:00:00Z\n';
   const text = 'production warehouse on 5432 has a resolveTimeout since 2020-01-01T10:30:00Z';
   assert.equal(knowing(value).clean(text), text);
 });
 
-test('a certificate stays whole, although its private key has the same public key', () => {
+test('a certificate is kept intact, although its private key contains the same public key', () => {
   const [certificate = ''] = rootCertificates;
   const key = `-----BEGIN PRIVATE KEY-----\n${certificate.split('\n')[6]}\n-----END PRIVATE KEY-----\n`;
   assert.notEqual(knowing(key).clean(certificate), certificate);
   assert.equal(knowing(key, certificate).clean(certificate), certificate);
 });
 
-test('a list of ports stays, and a list of signed bytes is removed', () => {
+test('a list of ports is kept, and a list of signed bytes is removed', () => {
   const ports = [80, 443, 5432, 8080];
   const signed = [...new Int8Array(Buffer.from('päss'))];
   assert.deepEqual(knowing('5432', 'päss').clean({ ports, signed }), { ports, signed: [LEFT_OUT] });

@@ -91,7 +91,7 @@ function looksGenerated(word: string): boolean {
   return /[A-Z]/.test(word) && /[a-z]/.test(word) && shareOfWords(word) < 1 / 2;
 }
 
-/** `String.trim` would also take the byte 0xA0 for a space. */
+/** `String.trim` would also treat the byte 0xA0 as a space. */
 function trimmed(bytes: string): string {
   return /[^\t-\r ](?:[^]*[^\t-\r ])?/.exec(bytes)?.[0] ?? '';
 }

@@ -17,7 +17,7 @@ const METADATA = new Set([
   'ownerReferences',
 ]);
 const MANAGED_FIELDS = new Set(['manager', 'operation', 'apiVersion', 'time', 'subresource']);
-/** The labels and annotations whose values are kept. Operators put copies of the whole Secret into others. */
+/** The labels and annotations whose values are kept. Operators store copies of the whole Secret in other ones. */
 const HARMLESS = new Set([
   ...['name', 'instance', 'component', 'part-of', 'managed-by', 'version'].map(
     (key) => `app.kubernetes.io/${key}`,

@@ -20,13 +20,13 @@ function machine(cores: number, sockets: number): CpuTopology {
   });
 }
 
-test('lists of CPUs are read and written as the kernel has them', () => {
+test("CPU lists are parsed and formatted in the kernel's format", () => {
   for (const text of ['', '0', '0-3', '0-1,4,6-8']) assert.equal(formatCpuSet(parseCpuSet(text)), text);
   for (const text of ['a', '3-1', '1-', '-1'])
     assert.throws(() => parseCpuSet(text), /not a list of CPUs/, text);
 });
 
-test('CPUs are taken near each other, and whole places are left whole', () => {
+test('CPUs are allocated close together, keeping unused sockets and cores free', () => {
   const one = machine(4, 1);
   const two = machine(6, 2);
   const cases: [title: string, topology: CpuTopology, free: string, count: number, taken: string][] = [
@@ -58,7 +58,7 @@ test('CPUs are distributed evenly if one NUMA node does not have enough', () => 
   assert.deepEqual(distribute('0-1,3,5,7,9,11,13,15', 9), [1, 8], 'an even share is not possible');
 });
 
-describe('containers with CPUs of their own', () => {
+describe('exclusive CPUs', () => {
   const none: CpuPolicyOptions = {
     fullCoresOnly: false,
     acrossNumaNodes: false,
@@ -81,7 +81,7 @@ describe('containers with CPUs of their own', () => {
   const text = (cpus: CpuAssignments, podUid: string, container = 'app') =>
     formatCpuSet(cpus.cpusOf(podUid, container) ?? new Set());
 
-  test('CPU-1 CPU-2 others share the rest, which grows again when the pod has ended', () => {
+  test('CPU-1 CPU-2 other containers share the remaining CPUs, and get more when the pod terminates', () => {
     const cpus = create();
     cpus.assign(request('a', 2));
     cpus.assign(request('b', 1));
@@ -93,7 +93,7 @@ describe('containers with CPUs of their own', () => {
     assert.equal(formatCpuSet(cpus.shared), '0-1,3-7');
   });
 
-  test('a container takes over the CPUs of the init containers before it', () => {
+  test('a container reuses the CPUs of the init containers before it', () => {
     const cpus = create();
     cpus.assign(request('a', 4, 'init', ['init']));
     cpus.assign(request('a', 2, 'app', ['init']));
@@ -105,7 +105,7 @@ describe('containers with CPUs of their own', () => {
     assert.equal(formatCpuSet(cpus.shared), '0,3-4,7');
   });
 
-  test('options: whole cores only, and reserved CPUs that no pod uses', () => {
+  test('supports the options for whole cores and strict CPU reservation', () => {
     const whole = create({ fullCoresOnly: true });
     assert.throws(
       () => whole.assign(request('a', 3)),
@@ -116,7 +116,7 @@ describe('containers with CPUs of their own', () => {
     assert.equal(formatCpuSet(create({ strictReservation: true }).shared), '1-3,5-7');
   });
 
-  test('a restarted kubelet takes over what was assigned, if it fits the node', () => {
+  test('a restarted kubelet restores its assignments if they fit the node', () => {
     const before = create();
     before.assign(request('a', 2));
     const state = JSON.parse(JSON.stringify(before.state));
@@ -141,7 +141,7 @@ describe('containers with CPUs of their own', () => {
   });
 });
 
-test('the NUMA nodes that have enough CPUs, the fewest of them preferred', () => {
+test('hints list the NUMA nodes with enough CPUs, and prefer the smallest sets', () => {
   const two = machine(4, 2);
   const hints = (free: string, count: number, reusable = '') =>
     cpuHints(two, { free: parseCpuSet(free), reusable: parseCpuSet(reusable), count }).map(

@@ -10,7 +10,7 @@ export interface CpuPolicyOptions {
   readonly fullCoresOnly: boolean;
   readonly acrossNumaNodes: boolean;
   readonly acrossCores: boolean;
-  /** Pods without CPUs of their own do not use the reserved ones either. */
+  /** If set, pods without exclusive CPUs do not use the reserved CPUs either. */
   readonly strictReservation: boolean;
 }
 
@@ -18,7 +18,7 @@ export interface CpuRequest {
   readonly podUid: string;
   readonly container: string;
   readonly count: number;
-  /** Containers of the pod that end before this one starts, and leave it their CPUs. */
+  /** The pod's containers that exit before this one starts, whose CPUs it can reuse. */
   readonly runsOnce: ReadonlySet<string>;
 }
 
@@ -29,7 +29,7 @@ export interface CpuManagerState {
   readonly entries?: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
-/** The number of CPUs cannot be given as whole cores. */
+/** The requested number of CPUs is not a whole number of cores. */
 export class SmtAlignmentError extends Error {
   constructor(message: string) {
     super(`SMT Alignment Error: ${message}`);
@@ -38,7 +38,7 @@ export class SmtAlignmentError extends Error {
 }
 
 /**
- * Which containers have CPUs for themselves; all others share the rest.
+ * Tracks the exclusive CPUs of containers. All other containers share the remaining CPUs.
  * Invariants
  *   CPU-1  a CPU belongs to one pod at a time
  *   CPU-2  reserved CPUs are never given to one container alone
@@ -55,7 +55,7 @@ export class CpuAssignments {
     this.#options = options;
   }
 
-  /** The CPUs of all containers that have none for themselves. */
+  /** The shared pool, for containers without exclusive CPUs. */
   get shared(): CpuSet {
     return this.#options.strictReservation ? this.#free : union(this.#free, this.#reserved);
   }
@@ -77,7 +77,7 @@ export class CpuAssignments {
     return cpuHints(this.#topology, { free: this.#free, reusable, count });
   }
 
-  /** Throws if there are not enough CPUs. Those of the NUMA nodes `nodes` are taken first. */
+  /** Prefers CPUs on the NUMA nodes in `nodes`. Throws if there are not enough CPUs. */
   assign({ podUid, container, count, runsOnce }: CpuRequest, nodes: NodeMask = 0): void {
     if (count === 0) return;
     if (this.#options.fullCoresOnly) this.#checkCores(count);
@@ -109,7 +109,7 @@ export class CpuAssignments {
     return entries.length === 0 ? state : { ...state, entries: Object.fromEntries(entries) };
   }
 
-  /** Takes over what an earlier kubelet has assigned. Throws if it does not fit the node. */
+  /** Restores the assignments from before a kubelet restart. Throws if they do not fit the node. */
   restore({ defaultCpuSet, entries = {} }: CpuManagerState): void {
     const shared = parseCpuSet(defaultCpuSet);
     const assigned = Object.values(entries).flatMap((containers) =>

@@ -9,7 +9,7 @@ import {
   type TopologyHint,
 } from '../../topology-manager/core/hints.ts';
 
-/** The places where the container could have `count` CPUs. `reusable` are CPUs that it has to take over from the pod's init containers. */
+/** The sets of NUMA nodes that could provide `count` CPUs. `reusable` are the CPUs that must be reused from the pod's init containers. */
 export function cpuHints(
   topology: CpuTopology,
   { free, reusable, count }: { readonly free: CpuSet; readonly reusable: CpuSet; readonly count: number },

@@ -35,8 +35,8 @@ export function distributeCpus(
 }
 
 /**
- * How many groups each NUMA node gives: as few nodes as possible, all nearly the same number, and of equal choices the one that leaves the
- * most even rest. Undefined if that is not possible.
+ * How many CPU groups to take from each NUMA node. Uses as few nodes as possible and spreads the groups evenly. Ties go to the choice that
+ * leaves the most balanced remainder. Returns undefined if there is no solution.
  */
 function evenShares(
   groupsFree: ReadonlyMap<number, number>,

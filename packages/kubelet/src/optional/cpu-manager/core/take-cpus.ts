@@ -1,6 +1,6 @@
 /**
- * Chooses CPUs that are near each other: whole sockets and NUMA nodes if that many are needed, then whole cores, then single threads. Where
- * there is a choice, the fullest place is taken first, so that empty ones stay whole. Upstream: `cpumanager/cpu_assignment.go`.
+ * Chooses CPUs that are close together: whole sockets and NUMA nodes if that many are needed, then whole cores, then single threads. The
+ * most used socket or core is filled first, to keep the others free. Upstream: `cpumanager/cpu_assignment.go`.
  */
 import type { CpuSet } from '../../../core/cpu-set.ts';
 import { countOf, type Cpu, type CpuTopology, type Level } from '../../topology-manager/core/cpu-topology.ts';
@@ -50,7 +50,7 @@ function levelsOf(topology: CpuTopology): readonly Level[] {
     : ['socket', 'numaNode', 'core'];
 }
 
-/** The CPUs by their places at the last level. Places are in the order of those above them, and those with the fewest CPUs come first. */
+/** Groups the CPUs at the last topology level. Groups follow the order of their parents, and those with the fewest CPUs come first. */
 function placesOf(cpus: readonly Cpu[], [level, ...below]: readonly Level[]): Cpu[][] {
   if (level === undefined) return [cpus.toSorted((a, b) => a.id - b.id)];
   const places = [...Map.groupBy(cpus, (cpu) => cpu[level])];
@@ -58,7 +58,7 @@ function placesOf(cpus: readonly Cpu[], [level, ...below]: readonly Level[]): Cp
   return places.flatMap(([, inside]) => placesOf(inside, below));
 }
 
-/** Of each socket the first thread of every core, then the second ones. */
+/** Orders each socket's CPUs so that the first thread of every core comes before the second threads. */
 function spreadOverCores(cpus: readonly Cpu[], levels: readonly Level[]): Cpu[] {
   const sockets = placesOf(cpus, levels.slice(0, levels.indexOf('socket') + 1));
   return sockets.flatMap((socket) => {

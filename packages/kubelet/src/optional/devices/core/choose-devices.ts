@@ -1,4 +1,4 @@
-/** Which devices a container gets. Pure; upstream: `devicemanager/manager.go`. */
+/** Which devices a container gets. Upstream: `devicemanager/manager.go`. */
 import { amountOf } from '@kubelab/api';
 import { podContainers, type PodObject } from '../../../core/types.ts';
 
@@ -6,7 +6,7 @@ export interface DeviceWish {
   readonly container: string;
   readonly resource: string;
   readonly count: number;
-  /** Later containers of the pod may have the same devices: this one has ended by then. */
+  /** True if the container exits before later containers of the pod start, so that they can reuse its devices. */
   readonly isPassedOn: boolean;
 }
 
@@ -23,9 +23,9 @@ export function deviceWishes(pod: PodObject, isServed: (resource: string) => boo
 export interface DeviceChoice {
   readonly count: number;
   readonly healthy: ReadonlySet<string>;
-  /** Other pods, and other containers of this one, have them. */
+  /** Devices that are assigned to other pods, or to other containers of this pod. */
   readonly taken: ReadonlySet<string>;
-  /** Init containers of the pod had them: they are given on before others are taken. */
+  /** Devices of the pod's init containers, which are reused before others are allocated. */
   readonly passedOn: ReadonlySet<string>;
 }
 

@@ -13,7 +13,7 @@ export interface DonglePluginOptions {
   readonly resource: string;
   /** Ids of healthy devices. */
   readonly devices: readonly string[];
-  /** The options of a container with the device. By default its id is in the environment. */
+  /** The container options for a device. By default, its id is set as an environment variable. */
   readonly grant?: (devicesIds: readonly string[]) => Partial<DeviceGrant>;
   /** Which devices the plugin gives first; without it the kubelet chooses. */
   readonly prefer?: (available: readonly string[], count: number) => readonly string[];

@@ -39,7 +39,7 @@ export interface MemoryManagerState {
 }
 
 /**
- * On which NUMA nodes the containers of Guaranteed pods have their memory.
+ * Tracks which NUMA nodes provide the memory of Guaranteed pods' containers.
  * Invariants
  *   MEM-1  a NUMA node belongs to one group of nodes at a time, so that a container's memory cannot be used up by those of another group
  */

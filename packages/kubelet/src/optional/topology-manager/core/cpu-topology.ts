@@ -1,4 +1,4 @@
-/** Where the CPUs of a node are: each is a thread of a core, which is on a socket and near the memory of a NUMA node. */
+/** A CPU in the node's topology: a thread of a core, which belongs to a socket and a NUMA node. */
 export interface Cpu {
   readonly id: number;
   /** The lowest id of its core's threads. */
@@ -9,7 +9,7 @@ export interface Cpu {
 
 export type CpuTopology = readonly Cpu[];
 
-/** What CPUs have in common. */
+/** The topology levels by which CPUs can be grouped. */
 export type Level = 'core' | 'socket' | 'numaNode';
 
 export function countOf(topology: CpuTopology, level: Level): number {
@@ -20,7 +20,7 @@ export function threadsPerCore(topology: CpuTopology): number {
   return Math.max(1, Math.floor(topology.length / Math.max(1, countOf(topology, 'core'))));
 }
 
-/** CPUs without any structure, for nodes that have more of them than the machine. */
+/** A topology without any hierarchy, for nodes that have more CPUs than the machine. */
 export function flatTopology(count: number): CpuTopology {
   return Array.from({ length: count }, (_, id) => ({ id, core: id, socket: 0, numaNode: 0 }));
 }

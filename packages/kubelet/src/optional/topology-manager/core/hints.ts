@@ -1,12 +1,12 @@
-/** On which NUMA nodes a container could get a resource, and how good that would be. Upstream: `topologymanager`. */
+/** Topology hints: the NUMA nodes that could provide a resource, and whether they are preferred. Upstream: `topologymanager`. */
 
 /** NUMA nodes as bits: `0b101` for the nodes 0 and 2. */
 export type NodeMask = number;
 
 export interface TopologyHint {
-  /** Undefined if the place does not matter. */
+  /** Undefined if there is no NUMA preference. */
   readonly nodes: NodeMask | undefined;
-  /** Whether no fewer nodes would do. */
+  /** True if no smaller set of nodes would suffice. */
   readonly isPreferred: boolean;
 }
 
@@ -28,7 +28,7 @@ export function nodeCount(mask: NodeMask): number {
   return count;
 }
 
-/** All sets of at least one of the nodes. */
+/** All non-empty subsets of the nodes. */
 export function masksWithin(nodes: NodeMask): NodeMask[] {
   const masks: NodeMask[] = [];
   for (let mask = nodes; mask > 0; mask = (mask - 1) & nodes) masks.push(mask);

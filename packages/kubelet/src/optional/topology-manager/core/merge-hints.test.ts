@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { TopologyHint } from './hints.ts';
 import { mergeHints, type TopologyPolicy } from './merge-hints.ts';
 
-test('policies decide whether all resources are near each other', () => {
+test('policies decide whether the resources are sufficiently aligned', () => {
   const at = (nodes: number | undefined, isPreferred = true): TopologyHint => ({ nodes, isPreferred });
   type Result = TopologyHint | 'refused';
   const cases: [title: string, hints: TopologyHint[][], results: Partial<Record<TopologyPolicy, Result>>][] =

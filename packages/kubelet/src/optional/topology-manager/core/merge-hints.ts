@@ -4,7 +4,7 @@ import { nodeCount, type NodeMask, type TopologyHint } from './hints.ts';
 export const TOPOLOGY_POLICIES = ['none', 'best-effort', 'restricted', 'single-numa-node'] as const;
 export type TopologyPolicy = (typeof TOPOLOGY_POLICIES)[number];
 
-/** `hints` has the possible places of each resource. Returns undefined if the policy refuses the container. */
+/** `hints` has the candidate NUMA nodes for each resource. Returns undefined if the policy rejects the container. */
 export function mergeHints(
   policy: TopologyPolicy,
   allNodes: NodeMask,
@@ -16,7 +16,7 @@ export function mergeHints(
   );
   const best = bestHint(allNodes, policy === 'single-numa-node' ? possible.map(onOneNode) : possible);
   if (policy !== 'best-effort' && !best.isPreferred) return undefined;
-  // All nodes together are no restriction.
+  // A hint for all nodes is the same as no preference.
   return policy === 'single-numa-node' && best.nodes === allNodes ? { ...best, nodes: undefined } : best;
 }
 
@@ -65,7 +65,7 @@ function isBetter(hint: MergedHint, than: MergedHint, wanted: number): boolean {
   const [count, otherCount] = [nodeCount(hint.nodes), nodeCount(than.nodes)];
   const isNarrower = count < otherCount || (count === otherCount && hint.nodes < than.nodes);
   if (hint.isPreferred || otherCount > wanted) return isNarrower;
-  // Fewer nodes than wanted cannot hold all of it, so more are better up to that number.
+  // A set with fewer than `wanted` nodes is too small, so up to that size larger sets are better.
   if (count > wanted) return false;
   return count > otherCount || (count === otherCount && isNarrower);
 }
