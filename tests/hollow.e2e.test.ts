@@ -197,7 +197,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       await operator.cleansUp();
       assert.match(
         await lab.ok(['trace', 'site/one']),
-        /kubectl.* begins to delete site\/one[\s\S]* deletes site\/one/,
+        /kubectl.* starts deleting site\/one[\s\S]* deletes site\/one/,
       );
     },
   );

@@ -107,7 +107,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
 
   test("the Deployment's trace is shown as a waterfall, with the source file of each step", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=trace');
-    const sandboxes = page.locator('.waterfall li', { hasText: 'makes the sandbox' });
+    const sandboxes = page.locator('.waterfall li', { hasText: 'creates the sandbox' });
     await soon('six sandboxes are shown', async () => (await sandboxes.count()) === 6);
     assert.match(await sandboxes.first().innerText(), /packages\/kubelet\/src\/pods\/run-sandbox\.ts/);
     const [first, later] = [

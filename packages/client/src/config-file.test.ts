@@ -13,12 +13,12 @@ for (const [what, bytes] of [
   ['with a closing separator', Buffer.from(`${YAML}---\n`)],
   ['with Windows line ends', Buffer.from(YAML.replaceAll('\n', '\r\n'))],
   ['in UTF-16', Buffer.concat([Buffer.from([0xff, 0xfe]), utf16le])],
-  ['in UTF-16 without a mark', utf16le],
+  ['in UTF-16 without a byte-order mark', utf16le],
   [
-    'in UTF-16, the other way round',
+    'in UTF-16 with the other byte order',
     Buffer.concat([Buffer.from([0xfe, 0xff]), Buffer.from(utf16le).swap16()]),
   ],
-  ['as JSON with a mark', Buffer.from(`\uFEFF${JSON.stringify(WANT)}`)],
+  ['as JSON with a byte-order mark', Buffer.from(`\uFEFF${JSON.stringify(WANT)}`)],
 ] as const) {
   test(`a configuration file is read: ${what}`, async () => {
     assert.deepEqual(await parseConfig(decodeText(bytes, 'a.yaml')), WANT);

@@ -24,6 +24,6 @@ export async function parseConfig(text: string): Promise<unknown> {
   const failed = documents.flatMap(({ errors }) => errors)[0];
   if (failed !== undefined) throw failed;
   const values = documents.map((document) => document.toJS()).filter((value) => value !== null);
-  if (values.length > 1) throw new Error(`holds ${values.length} documents; one is expected`);
+  if (values.length > 1) throw new Error(`contains ${values.length} documents; one is expected`);
   return values[0] ?? {};
 }

@@ -75,7 +75,7 @@ test('"as" is converted to impersonation headers', async () => {
     'Impersonate-Extra-scopes': ['a'],
   });
   for (const server of ['grpcs://x', 'http://x'])
-    await assert.rejects(load(yaml(`server: "${server}"`, user)), /takes an https:\/\/ server/);
+    await assert.rejects(load(yaml(`server: "${server}"`, user)), /requires an https:\/\/ server/);
 });
 
 test("the oidc provider's ID token is used, and other providers are rejected by name", async () => {
@@ -92,9 +92,9 @@ test('JSON is read without the YAML parser', async () => {
 });
 
 for (const [name, text, message] of [
-  ['a context that is not there', 'current-context: x', /context "x" does not exist/],
-  ['no server', yaml('', ''), /names no server/],
-  ['a server of another kind', yaml('server: "ftp://x"', ''), /no https:\/\/ or grpcs:\/\/ URL/],
+  ['a missing context', 'current-context: x', /context "x" does not exist/],
+  ['no server', yaml('', ''), /has no server/],
+  ['an unsupported server URL', yaml('server: "ftp://x"', ''), /not an https:\/\/ or grpcs:\/\/ URL/],
   [
     'turned-off verification',
     yaml('server: "https://x", insecure-skip-tls-verify: true', ''),

@@ -58,13 +58,13 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
     throw wrong(`no Auth Provider found for name "${provider.name}"`);
   const idToken = provider?.config?.['id-token'];
   if (provider !== undefined && !idToken)
-    throw wrong('the auth-provider oidc has no id-token; kubectl gets one, or use an exec plugin');
+    throw wrong('the auth-provider oidc has no id-token; run kubectl to obtain one, or use an exec plugin');
 
   const given = options.servers ?? [];
   const servers = given.length > 0 ? given : [cluster.server].filter((server) => server !== undefined);
-  if (servers.length === 0) throw wrong(`cluster "${context.cluster}" names no server`);
+  if (servers.length === 0) throw wrong(`cluster "${context.cluster}" has no server`);
   for (const server of servers) {
-    if (!/^(https?|grpcs?):\/\//.test(server)) throw wrong(`"${server}" is no https:// or grpcs:// URL`);
+    if (!/^(https?|grpcs?):\/\//.test(server)) throw wrong(`"${server}" is not an https:// or grpcs:// URL`);
   }
 
   const dataOrFile = (data: string | undefined, name: string | undefined) => {
@@ -91,7 +91,7 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
     ofFile ?? (credentialOf === undefined ? undefined : async () => (await credentialOf()).token);
   const headers = impersonation(user);
   if (headers !== undefined && servers.some((server) => !server.startsWith('https:')))
-    throw wrong('acting as another user ("as") takes an https:// server');
+    throw wrong('impersonation ("as") requires an https:// server');
   return {
     servers,
     ca,

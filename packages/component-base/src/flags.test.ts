@@ -49,13 +49,18 @@ suite('flags', () => {
   const wrong: readonly (readonly [string, readonly string[], RegExp, RegExp | undefined])[] = [
     ['a number that is not decimal', ['--port=0x2'], /must be a number/, undefined],
     ['an unknown flag with the nearest name', ['--prt=1'], /unknown flag: --prt/, /--port/],
-    ['a word that is no flag', ['x'], /unexpected argument "x"/, undefined],
+    ['a positional argument', ['x'], /unexpected argument "x"/, undefined],
     ['a missing value', ['--port'], /flag needs an argument: --port/, undefined],
-    ['what is no number', ['--port=abc'], /invalid argument "abc" for "--port" flag/, undefined],
-    ['what is no boolean', ['--port=1', '--leader-elect=maybe'], /must be true or false/, undefined],
-    ['what is no duration', ['--port=1', '--retry-period=10'], /must be a duration/, undefined],
-    ['a required flag that is not there', [], /required flag --port not set/, undefined],
-    ['a name of every object', ['--constructor=1'], /unknown flag: --constructor/, undefined],
+    ['an invalid number', ['--port=abc'], /invalid argument "abc" for "--port" flag/, undefined],
+    ['an invalid boolean', ['--port=1', '--leader-elect=maybe'], /must be true or false/, undefined],
+    ['an invalid duration', ['--port=1', '--retry-period=10'], /must be a duration/, undefined],
+    ['a missing required flag', [], /required flag --port not set/, undefined],
+    [
+      'the name of an Object.prototype property',
+      ['--constructor=1'],
+      /unknown flag: --constructor/,
+      undefined,
+    ],
   ];
   for (const [title, argv, message, hint] of wrong) {
     test(`rejects ${title}`, () => {

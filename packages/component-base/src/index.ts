@@ -24,7 +24,7 @@ export * from './metrics-text.ts';
 export { oncePer } from './once-per.ts';
 export * from './random.ts';
 export { readAtMost } from './read-at-most.ts';
-export { realClock } from './real-clock.ts';
+export { realClock, TIMER_MS_MAX } from './real-clock.ts';
 export { realDisk } from './real-disk.ts';
 export { realRandom } from './real-random.ts';
 export {

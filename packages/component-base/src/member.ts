@@ -147,7 +147,7 @@ export async function prepareMember<S extends FlagSpecs>(
   };
   const stop = (): Promise<void> =>
     (stopped ??= Promise.allSettled(preparations.map((prepare) => prepare())).then(() =>
-      stopParts(new Error('asked to stop')),
+      stopParts(new Error('shutdown requested')),
     ));
   const giveUp = (msg: string, err?: unknown): void => {
     log.error(msg, { err });

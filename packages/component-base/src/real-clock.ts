@@ -1,7 +1,7 @@
 import { type Clock, sleepOn, type Timer } from './clock.ts';
 
 /** Node's timers take at most 24 days; with a longer delay they would fire immediately. */
-const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+export const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** The machine's clock. */
 export const realClock: Clock = {
@@ -11,9 +11,9 @@ export const realClock: Clock = {
     let handle: NodeJS.Timeout;
     const wait = (restMs: number): void => {
       handle =
-        restMs <= TIMEOUT_MS_MAX
+        restMs <= TIMER_MS_MAX
           ? setTimeout(fn, restMs)
-          : setTimeout(() => wait(restMs - TIMEOUT_MS_MAX), TIMEOUT_MS_MAX);
+          : setTimeout(() => wait(restMs - TIMER_MS_MAX), TIMER_MS_MAX);
     };
     wait(delayMs);
     return { cancel: () => clearTimeout(handle) };

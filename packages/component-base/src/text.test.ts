@@ -7,8 +7,8 @@ suite('reads text files in common encodings', () => {
   const cases: readonly (readonly [string, Buffer, string])[] = [
     ['UTF-8', Buffer.from('kind: Grüße'), 'kind: Grüße'],
     ['UTF-8 with a byte-order mark', Buffer.from('\u{feff}kind: Grüße'), 'kind: Grüße'],
-    ['UTF-16, little end first', utf16, 'kind: Grüße'],
-    ['UTF-16, big end first', Buffer.from(utf16).swap16(), 'kind: Grüße'],
+    ['UTF-16, little-endian', utf16, 'kind: Grüße'],
+    ['UTF-16, big-endian', Buffer.from(utf16).swap16(), 'kind: Grüße'],
     ['UTF-16 without a byte-order mark', Buffer.from('kind: Grüße', 'utf16le'), 'kind: Grüße'],
     ['one letter', Buffer.from('x'), 'x'],
     ['nothing', Buffer.alloc(0), ''],

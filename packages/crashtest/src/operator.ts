@@ -14,7 +14,7 @@ const KNOWN_START_MS = 100;
 
 export class Operator implements AsyncDisposable {
   /** The time of its start, or of its last new type of request. */
-  newsMs = 0;
+  lastActivityMs = 0;
   readonly #words: readonly string[];
   readonly #startup: Startup | undefined;
   readonly #reads = new Set<string>();
@@ -43,12 +43,12 @@ export class Operator implements AsyncDisposable {
   }
 
   get startup(): Startup {
-    return { reads: [...this.#reads], durationMs: this.newsMs - this.#startMs };
+    return { reads: [...this.#reads], durationMs: this.lastActivityMs - this.#startMs };
   }
 
   get isReady(): boolean {
     if (this.isDown || this.#reads.size === 0) return false;
-    const idleMs = realClock.monotonic() - this.newsMs;
+    const idleMs = realClock.monotonic() - this.lastActivityMs;
     const isComplete = this.#startup?.reads.every(
       (read) => !/^(watch|(cached-)?list) /.test(read) || this.#reads.has(read),
     );
@@ -61,12 +61,12 @@ export class Operator implements AsyncDisposable {
       this.#earlierLog = `${this.log}\n--- crashtest: the operator ${this.#program.end?.text}, and is restarted ---\n`;
     this.#reads.clear();
     [this.#isKilled, this.#wasReady] = [false, false];
-    this.#startMs = this.newsMs = realClock.monotonic();
+    this.#startMs = this.lastActivityMs = realClock.monotonic();
     this.#program = new Program(this.#words, env);
   }
 
   onRequest(type: string): void {
-    if (!this.#reads.has(type)) this.newsMs = realClock.monotonic();
+    if (!this.#reads.has(type)) this.lastActivityMs = realClock.monotonic();
     this.#reads.add(type);
   }
 

@@ -117,7 +117,7 @@ export class Supervision implements AsyncDisposable {
   }
 
   get silenceMs(): number {
-    return now() - Math.max(this.#activeMs, this.operator.newsMs, this.injector.slowEventMs);
+    return now() - Math.max(this.#activeMs, this.operator.lastActivityMs, this.injector.slowEventMs);
   }
 
   /** Whether the operator is running without an active fault, and nothing has changed for this long. */

@@ -43,7 +43,7 @@ export interface KubeletContext extends KubeletOptions {
   /** The pods of this node. This is created first, so that every other part can use it. */
   readonly workers: PodWorkers;
   /** False if the node skips writes that only report normal progress, to reduce the load on the API server. */
-  readonly tellsProgress: boolean;
+  readonly reportsProgress: boolean;
   /** True if a separately installed CNI plugin provides the pod network. */
   readonly usesCniPlugin: boolean;
   readonly events: EventRecorder;
@@ -63,10 +63,10 @@ export function createContext(options: KubeletOptions): KubeletContext {
   const recorder =
     options.events ??
     createEventRecorder(client, { component: 'kubelet', host: nodeName, clock, random, log });
-  const tellsProgress = !runtime.isHollow || flags['hollow-progress'];
+  const reportsProgress = !runtime.isHollow || flags['hollow-progress'];
   const events: EventRecorder = {
     event(about, type, reason, message) {
-      if (tellsProgress || type !== 'Normal') recorder.event(about, type, reason, message);
+      if (reportsProgress || type !== 'Normal') recorder.event(about, type, reason, message);
     },
   };
   const event: PodEvent = (pod, type, reason, message, container) => {
@@ -81,7 +81,7 @@ export function createContext(options: KubeletOptions): KubeletContext {
     nodes,
     workers,
     runtime,
-    tellsProgress,
+    reportsProgress,
     usesCniPlugin,
     events,
     event,

@@ -115,7 +115,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
   function onNode(node: NodeObject): void {
     network.kick();
     if (node.metadata.name !== context.nodeName) return;
-    volumes.removeFolders(node).catch((err: unknown) => log.warn('volumes not removed', { err }));
+    volumes.removeFolders(node).catch((err: unknown) => log.warn('failed to remove volumes', { err }));
     reporter.observe(node);
     for (const part of parts) void part.onNode?.(node);
     takePodCidr(node).catch((err: unknown) => log.error('pod CIDR not written', { err }));

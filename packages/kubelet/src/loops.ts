@@ -27,7 +27,7 @@ export async function every(
 }
 
 /** Returns a function that does the work once for all callers. After a failure the next caller tries again. */
-export function untilItWorks<T>(work: () => Promise<T>): () => Promise<T> {
+export function onceWithRetry<T>(work: () => Promise<T>): () => Promise<T> {
   let result: Promise<T> | undefined;
   return () =>
     (result ??= work().catch((error: unknown) => {

@@ -65,7 +65,7 @@ export class Balancer {
       this.#join(client, upstream);
       return;
     }
-    this.#options.log.warn('no backend answers');
+    this.#options.log.warn('no backend is reachable');
     client.destroy();
   }
 

@@ -49,14 +49,14 @@ export const lb: ComponentOptions<typeof flags> = {
       const [listener = '', backends = ''] = forward.split('=');
       // The API is served even if another program uses this port.
       await balance([listener], backends.split('|')).catch((error: unknown) =>
-        log.error('a port is not served', { listen: listener, err: errorMessage(error) }),
+        log.error('failed to listen on a port', { listen: listener, err: errorMessage(error) }),
       );
     }
     const pki = flags['pki-dir'];
     const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
     // The balancer keeps running without metrics.
     await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
-      log.error('metrics are not served', { err }),
+      log.error('failed to serve metrics', { err }),
     );
     log.info('balancing', { listen: flags.listen, backends: flags.backends });
   },

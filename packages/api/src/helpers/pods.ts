@@ -11,7 +11,9 @@ export function isTerminating(object: {
 }
 
 /** Whether the pod has succeeded or failed. */
-export function isPodTerminal(pod: AnyPod): boolean {
+export function isPodTerminal(pod: {
+  readonly status?: { readonly phase?: string | undefined } | undefined;
+}): boolean {
   return pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
 }
 

@@ -85,13 +85,13 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
       if (stop.aborted) return undefined;
       if (error instanceof TerminalError) {
         queue.forget(key);
-        context.log.error('pass failed for good', { err: error });
+        context.log.error('reconcile failed permanently', { err: error });
         return undefined;
       }
       queuedFor.set(key, joinCauses(origin.causes, queuedFor.get(key) ?? NO_CAUSES));
       queue.addRateLimited(key);
       // A conflict only means that the cache was outdated; the next pass will see the newer object.
-      if (isStatus(error, 'Conflict')) context.log.debug('pass met a newer object', { err: error.message });
+      if (isStatus(error, 'Conflict')) context.log.debug('reconcile hit a conflict', { err: error.message });
       else context.log.warn('pass failed', { err: error, failures: queue.failureCount(key) });
       return undefined;
     } finally {
@@ -122,7 +122,7 @@ class PassContext implements ReconcileContext {
   get signal(): AbortSignal {
     if (this.#deadline === undefined) {
       const late = new AbortController();
-      const timer = this.#clock.setTimer(PASS_TIMEOUT_MS, () => late.abort(new Error('pass took too long')));
+      const timer = this.#clock.setTimer(PASS_TIMEOUT_MS, () => late.abort(new Error('reconcile timed out')));
       this.#deadline = { signal: AbortSignal.any([this.#stop, late.signal]), timer };
     }
     return this.#deadline.signal;

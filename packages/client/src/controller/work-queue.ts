@@ -100,7 +100,7 @@ export class WorkQueue {
   }
 
   done(key: ObjectKey): void {
-    assert(this.#processing.delete(key), 'WQ-2', `${key} was not in work`);
+    assert(this.#processing.delete(key), 'WQ-2', `${key} was not being processed`);
     if (this.#dirty.has(key) && !this.#isShutDown) this.#offer(key);
   }
 

@@ -57,7 +57,7 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
         // Any other error from the server is final, for example that the namespace is being deleted.
         const isOthers = isStatus(error, 'AlreadyExists') && !mayBeCreated;
         if ((isStatus(error) && !isOthers) || attempt === SEND_ATTEMPTS_MAX) {
-          log.debug('event not recorded', { reason: event.reason, err: errorMessage(error) });
+          log.debug('failed to record event', { reason: event.reason, err: errorMessage(error) });
           return;
         }
         if (isOthers) name = newName();

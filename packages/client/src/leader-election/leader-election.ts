@@ -123,7 +123,7 @@ class Elector {
       return !isTaken && this.msToDeadline() > 0;
     } catch (error) {
       if (!isStatus(error) && !(error instanceof TransportError)) throw error;
-      log.info('lease not renewed', { lease: this.#options.name, err: errorMessage(error) });
+      log.info('lease renewal attempt failed', { lease: this.#options.name, err: errorMessage(error) });
       // After a conflict, or a write with an unknown result, the lease is read before it is written again.
       await this.#look().catch(() => undefined);
       return false;
@@ -140,7 +140,7 @@ class Elector {
       await client.update(Lease, { ...lease, spec }, { timeoutMs: this.#timeoutMs });
     } catch (error) {
       // The lease will expire by itself.
-      log.info('lease not released', { err: errorMessage(error) });
+      log.info('failed to release lease', { err: errorMessage(error) });
     }
   }
 

@@ -44,7 +44,7 @@ export function whileLeading(
 ): void {
   const onStartedLeading = (leading: AbortSignal) =>
     void work(leading).catch((error: unknown) => {
-      if (!leading.aborted) fatal('the work of the leader failed', error);
+      if (!leading.aborted) fatal('the leader failed with an error', error);
     });
   if (!flags['leader-elect']) return onStartedLeading(signal);
   const election = runLeaderElection(

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https';
 import { createServer, type Socket } from 'node:net';
+import { ConfigMap } from '@kubelab/api';
 import {
   type Clock,
   errorMessage,
@@ -18,7 +19,6 @@ import {
 } from '@kubelab/component-base';
 import { IDLE_CONNECTION } from '@kubelab/component-base/http';
 import type { KubeClient } from '../types.ts';
-import { publishedClientCa } from './client-ca.ts';
 import { DelegatedAuth, type ReviewClients } from './delegated-auth.ts';
 
 /** The flags for a component's own port, with upstream's names. */
@@ -95,7 +95,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
         (server) => server.emit('connection', socket),
         (err: unknown) => {
           https = undefined;
-          log.error('no TLS on the metrics port', { err });
+          log.error('failed to set up TLS on the metrics port', { err });
           socket.destroy();
         },
       );
@@ -175,4 +175,28 @@ async function answer(
   } catch (error) {
     send(500, `${errorMessage(error)}\n`);
   }
+}
+
+const PUBLISHED = { namespace: 'kube-system', name: 'extension-apiserver-authentication' };
+const CACHE_MS = 10_000;
+/** Health checks must not wait for an API server that is down. */
+const WAIT_MS_MAX = 500;
+
+/** Returns a function that gives the client CA which the API server publishes, or the last known one if it cannot be read. */
+function publishedClientCa(client: KubeClient, clock: Clock, log: Logger) {
+  let ca: string | undefined;
+  let reading: Promise<unknown> | undefined;
+  let untilMs = 0;
+  return async (): Promise<string | undefined> => {
+    if (clock.monotonic() >= untilMs) {
+      untilMs = clock.monotonic() + CACHE_MS;
+      const read = client.get(ConfigMap, PUBLISHED).then(
+        ({ data }) => (ca = data?.['client-ca-file']),
+        (error: unknown) => log.warn('client CA not read', { ...PUBLISHED, err: errorMessage(error) }),
+      );
+      reading = Promise.race([read, clock.sleep(WAIT_MS_MAX)]);
+    }
+    await reading;
+    return ca;
+  };
 }

@@ -59,8 +59,14 @@ const cases: [
   outcome: 'ok' | 'lost' | 'refused',
 ][] = [
   ['stays with the first server that works', 'get', { a: [ok], b: [ok] }, ['a'], 'ok'],
-  ['goes on to the next when a connection is refused', 'create', { a: [refused], b: [ok] }, ['a', 'b'], 'ok'],
-  ['reads again elsewhere after a reset', 'list', { a: [reset], b: [ok] }, ['a', 'b'], 'ok'],
+  [
+    'tries the next server when a connection is refused',
+    'create',
+    { a: [refused], b: [ok] },
+    ['a', 'b'],
+    'ok',
+  ],
+  ['retries a read on another server after a reset', 'list', { a: [reset], b: [ok] }, ['a', 'b'], 'ok'],
   [
     'CLIENT-1 does not repeat a write that may have arrived',
     'create',
@@ -70,21 +76,21 @@ const cases: [
   ],
   ['CLIENT-1 does not repeat a patch that may have arrived', 'patch', { a: [reset], b: [ok] }, ['a'], 'lost'],
   [
-    'writes elsewhere when the server says its caches are not synced',
+    'retries a write on another server if the caches are not synced',
     'update',
     { a: [unsynced], b: [ok] },
     ['a', 'b'],
     'ok',
   ],
   [
-    'CLIENT-1 hands on a 503 without Retry-After to who writes',
+    'CLIENT-1 returns a 503 without Retry-After to the caller of a write',
     'update',
     { a: [unavailable], b: [ok] },
     ['a'],
     'refused',
   ],
-  ['reads elsewhere after a 503', 'get', { a: [unavailable], b: [ok] }, ['a', 'b'], 'ok'],
-  ['comes again to the only server', 'get', { a: [refused, refused, ok] }, ['a', 'a', 'a'], 'ok'],
+  ['retries a read on another server after a 503', 'get', { a: [unavailable], b: [ok] }, ['a', 'b'], 'ok'],
+  ['retries the only server', 'get', { a: [refused, refused, ok] }, ['a', 'a', 'a'], 'ok'],
   [
     'waits as long as a 429 asks',
     'create',
@@ -93,20 +99,20 @@ const cases: [
     'ok',
   ],
   [
-    'hands on any other refusal',
+    'returns any other error',
     'get',
     { a: [refusal(errors.notFound({ group: '', resource: 'pods' }, 'x'))], b: [ok] },
     ['a'],
     'refused',
   ],
   [
-    'a page of a proxy is a refusal too',
+    'treats an error page from a proxy as an API error',
     'get',
     { a: [{ code: 403, body: Buffer.from('<html>'), warnings: [] }] },
     ['a'],
     'refused',
   ],
-  ['a server that hangs is left for the next', 'get', { a: ['hangs'], b: [ok] }, ['a', 'b'], 'ok'],
+  ['moves to the next server if one hangs', 'get', { a: ['hangs'], b: [ok] }, ['a', 'b'], 'ok'],
 ];
 for (const [name, verb, scripts, asked, outcome] of cases) {
   test(name, async () => {

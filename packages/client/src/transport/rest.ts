@@ -65,7 +65,10 @@ export function restTransport(server: string, config: ClientConfig): Transport {
     const exchange = send('GET', path, { query, token });
     const onAbort = () => exchange.giveUp('watch left', false);
     signal.addEventListener('abort', onAbort, { once: true });
-    const timer = setTimeout(() => exchange.giveUp('watch not answered', true), WATCH_ANSWER_TIMEOUT_MS);
+    const timer = setTimeout(
+      () => exchange.giveUp('no response to the watch request', true),
+      WATCH_ANSWER_TIMEOUT_MS,
+    );
     try {
       const response = await exchange.response;
       clearTimeout(timer);

@@ -56,7 +56,9 @@ export async function waitForTurn(thing: keyof typeof TURN_PORTS): Promise<void>
   for (let tries = 0; !turns.has(thing); tries++) {
     if ((await tryListen(port)) !== undefined) turns.add(thing);
     else if (tries === 0)
-      process.stderr.write(`waiting for the ${thing}: the test that listens on port ${port} has it\n`);
+      process.stderr.write(
+        `waiting for the ${thing}: it is locked by the test that listens on port ${port}\n`,
+      );
     else await delay(100);
   }
 }

@@ -9,10 +9,9 @@ import { realClock, seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority } from '@kubelab/pki';
 import { signCertificateRequest } from '@kubelab/pki/certificate-request';
-import { renewalMs } from '../core/renewal.ts';
 import { type CertificateFile, readCertificateFile } from './certificate-file.ts';
 import { requestCertificate } from './request-certificate.ts';
-import { rotate } from './rotation.ts';
+import { renewalMs, rotate } from './rotation.ts';
 
 suite('kubelet certificates', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelet-certificates-'));

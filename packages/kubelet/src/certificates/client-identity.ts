@@ -7,7 +7,6 @@ import { kubeconfigText } from '@kubelab/pki/kubeconfig';
 import type { kubeletFlags } from '../flags.ts';
 import type { NodeFacts } from '../node/node-facts.ts';
 import { type CertificateFile, describe, readCertificateFile } from './certificate-file.ts';
-import { renewingClient } from './renewing-client.ts';
 import { requestCertificate, type WantedCertificate } from './request-certificate.ts';
 import { rotate } from './rotation.ts';
 
@@ -64,7 +63,7 @@ async function bootstrap(context: Context, wanted: WantedCertificate, file: stri
   const { flags, clock, log, random, signal } = context;
   const config = await loadKubeconfig(file, { servers: flags.master, userAgent: USER_AGENT });
   const client = createClient(config, { clock, log, random });
-  log.info('asking for a certificate with the bootstrap token', { node: wanted.nodeName });
+  log.info('requesting a certificate with the bootstrap token', { node: wanted.nodeName });
   try {
     for (;;) {
       try {
@@ -97,4 +96,33 @@ function joinedKubeconfig({ servers, ca, serverName }: ClientConfig, certificate
 
 function text(value: string | Uint8Array): string {
   return typeof value === 'string' ? value : Buffer.from(value).toString('utf8');
+}
+
+/** A client whose underlying client can be replaced when the certificate was renewed. */
+interface RenewingClient extends KubeClient {
+  /** Closes the previous client. Its watches end and are started again with the new one. */
+  replace(client: KubeClient): void;
+}
+
+function renewingClient(first: KubeClient): RenewingClient {
+  let current = first;
+  return {
+    get: (...words) => current.get(...words),
+    list: (...words) => current.list(...words),
+    create: (...words) => current.create(...words),
+    update: (...words) => current.update(...words),
+    updateStatus: (...words) => current.updateStatus(...words),
+    patch: (...words) => current.patch(...words),
+    delete: (...words) => current.delete(...words),
+    deleteCollection: (...words) => current.deleteCollection(...words),
+    createSubresource: (...words) => current.createSubresource(...words),
+    watch: (...words) => current.watch(...words),
+    raw: (...words) => current.raw(...words),
+    close: (...words) => current.close(...words),
+    replace(client) {
+      const before = current;
+      current = client;
+      before.close();
+    },
+  };
 }

@@ -1,5 +1,4 @@
-import { type Clock, errorMessage, type Logger, type Random } from '@kubelab/component-base';
-import { renewalMs } from '../core/renewal.ts';
+import { type Clock, errorMessage, type Logger, type Random, TIMER_MS_MAX } from '@kubelab/component-base';
 import type { CertificateFile } from './certificate-file.ts';
 
 export interface RotationOptions {
@@ -11,8 +10,6 @@ export interface RotationOptions {
   onRenewed(certificate: CertificateFile): void;
 }
 
-/** The longest delay of a timer. */
-const SLEEP_MS_MAX = 2 ** 31 - 1;
 const RETRY_MS_MIN = 2000;
 const RETRY_MS_MAX = 10 * 60_000;
 
@@ -29,16 +26,27 @@ export async function rotate(
     const dueMs =
       current === undefined ? 0 : renewalMs(current.notBeforeMs, current.notAfterMs, random.float());
     try {
-      while (clock.now() < dueMs) await clock.sleep(Math.min(dueMs - clock.now(), SLEEP_MS_MAX), signal);
+      while (clock.now() < dueMs) await clock.sleep(Math.min(dueMs - clock.now(), TIMER_MS_MAX), signal);
       current = await options.request();
       retryMs = RETRY_MS_MIN;
       log.info('certificate issued', { what, until: new Date(current.notAfterMs).toISOString() });
       options.onRenewed(current);
     } catch (error) {
       if (signal.aborted) return;
-      log.warn('certificate not issued', { what, err: errorMessage(error) });
+      log.warn('failed to obtain a certificate', { what, err: errorMessage(error) });
       await clock.sleep(retryMs, signal).catch(() => undefined);
       retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
     }
   }
+}
+
+/**
+ * Upstream's range: between 70 and 90 percent of its lifetime, at random, so that nodes that joined together do not renew at the same time.
+ */
+const SHARE_MIN = 0.7;
+const SHARE_SPREAD = 0.2;
+
+/** `chance` is a random number from 0 to 1. */
+export function renewalMs(notBeforeMs: number, notAfterMs: number, chance: number): number {
+  return notBeforeMs + (notAfterMs - notBeforeMs) * (SHARE_MIN + SHARE_SPREAD * chance);
 }

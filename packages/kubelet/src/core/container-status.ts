@@ -61,7 +61,8 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
   const isStarted = isRunning && container.kind !== 'init' && probes.startup(run.id) === 'passed';
   const terminated = run.state === 'exited' ? terminatedState(input, run) : undefined;
   const priorRun = input.runs[1];
-  const lastState = priorRun === undefined ? lastStateTold(input, run) : terminatedState(input, priorRun);
+  const lastState =
+    priorRun === undefined ? lastStateFromStatus(input, run) : terminatedState(input, priorRun);
   const waits = terminated !== undefined && (isPast || input.waiting !== undefined) && !input.isFinished;
   const state: ContainerState = isRunning
     ? { running: { startedAt: rfc3339(run.startedAtMs ?? run.createdAtMs) } }
@@ -200,7 +201,7 @@ function terminatedReason(run: ContainerRecord, scheme: string): string {
 }
 
 /** The termination state of the previous run, if it is only recorded in the last status. */
-function lastStateTold(input: ContainerStatusInput, run: ContainerRecord): ContainerState | undefined {
+function lastStateFromStatus(input: ContainerStatusInput, run: ContainerRecord): ContainerState | undefined {
   const { previous } = input;
   const terminated = previous?.state?.terminated;
   if (terminated !== undefined && terminated.containerID !== `${input.scheme}://${run.id}`) {

@@ -47,7 +47,7 @@ export function parseThresholds(flag: string, texts: readonly string[], graceMs 
     const isShare = value.endsWith('%');
     const number = isShare ? Number(value.slice(0, -1)) / 100 : amountOf(flag, text, value);
     if (!Number.isFinite(number) || number < 0 || (isShare && number >= 1)) {
-      throw new Error(`--${flag}: "${text}" has no value that makes sense`);
+      throw new Error(`--${flag}: "${text}" has an invalid value`);
     }
     return number === 0 ? [] : [{ signal, value: isShare ? { share: number } : { amount: number }, graceMs }];
   });
@@ -57,7 +57,7 @@ function amountOf(flag: string, text: string, value: string): number {
   try {
     return bytesOf(value);
   } catch (cause) {
-    throw new Error(`--${flag}: "${text}" has no quantity behind "<"`, { cause });
+    throw new Error(`--${flag}: "${text}" has no quantity after "<"`, { cause });
   }
 }
 
@@ -70,7 +70,9 @@ export function softThresholds(texts: readonly string[], graceMs: ReadonlyMap<st
   return parseThresholds('eviction-soft', texts).map((threshold) => {
     const grace = graceMs.get(threshold.signal);
     if (grace === undefined) {
-      throw new Error(`--eviction-soft: ${threshold.signal} needs a time in --eviction-soft-grace-period`);
+      throw new Error(
+        `--eviction-soft: ${threshold.signal} needs a duration in --eviction-soft-grace-period`,
+      );
     }
     return { ...threshold, graceMs: grace };
   });

@@ -16,8 +16,14 @@ test("output that is missing from a container's live stream is read from its log
   ];
   const same = 'y\n'.repeat(2 ** 19);
   cases.push(
-    ['much of the same takes no longer', `${same}x`, `${same}z`, false, `${same}x`],
-    ['also if only the end is common', `x${same}`, `${same}z`, false, 'x'],
+    ['repetitive output is handled in linear time', `${same}x`, `${same}z`, false, `${same}x`],
+    [
+      'repetitive output with only a common end is handled in linear time',
+      `x${same}`,
+      `${same}z`,
+      false,
+      'x',
+    ],
   );
   for (const [title, logged, live, hasEnded, missed] of cases) {
     const found = missedOutput(Buffer.from(logged), Buffer.from(live), { hasEnded });

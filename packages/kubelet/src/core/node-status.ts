@@ -160,7 +160,14 @@ function conditions({
     // The kubelet itself sets up the routes, so the network is available as soon as the node has its pod CIDR. Another CNI
     // plugin sets this condition itself.
     ...(hasPodCidr && cniPlugin === undefined
-      ? [condition('NetworkUnavailable', 'False', 'RouteCreated', 'kubelet keeps the routes to other nodes')]
+      ? [
+          condition(
+            'NetworkUnavailable',
+            'False',
+            'RouteCreated',
+            'kubelet manages the routes to other nodes',
+          ),
+        ]
       : []),
     ...PRESSURES.map(({ type, good, bad }) =>
       pressures.has(type)

@@ -75,7 +75,7 @@ const cases: Case[] = [
     want: 'sandbox#0 +a#0 +b#0',
   },
   {
-    title: 'POD-2 what runs as wanted is left alone',
+    title: 'POD-2 a container that matches its spec is left alone',
     runtime: inSandbox(record('a', 'running'), record('b', 'running')),
     want: '',
   },
@@ -85,24 +85,24 @@ const cases: Case[] = [
     want: '+b#0',
   },
   {
-    title: 'a container that ended is started again with the next attempt',
+    title: 'an exited container is restarted with the next attempt number',
     runtime: inSandbox(record('a', 'exited', { attempt: 3 }), record('b', 'running')),
     want: '+a#4',
   },
   {
-    title: 'OnFailure leaves a success alone and repeats a failure',
+    title: 'OnFailure restarts only failed containers',
     pod: pod({ restartPolicy: 'OnFailure' }),
     runtime: inSandbox(record('a', 'exited'), record('b', 'exited', { exitCode: 2 })),
     want: '+b#1',
   },
   {
-    title: 'Never repeats nothing; the pod is finished when all have ended',
+    title: 'Never restarts nothing, and the pod is finished when all containers have exited',
     pod: pod(jobSpec),
     runtime: inSandbox(record('a', 'exited'), record('b', 'exited', { exitCode: 2 })),
     want: 'finished',
   },
   {
-    title: 'Never: one that still runs keeps the pod',
+    title: 'with Never, the pod is not finished while a container is running',
     pod: pod(jobSpec),
     runtime: inSandbox(record('a', 'exited'), record('b', 'running')),
     want: '',
@@ -120,50 +120,50 @@ const cases: Case[] = [
     want: '',
   },
   {
-    title: 'POD-1 a passed init container lets the next one start',
+    title: 'POD-1 a successful init container lets the next one start',
     pod: pod({ initContainers: init('i', 'j') }),
     runtime: inSandbox(record('i', 'exited')),
     want: '+j#0',
   },
   {
-    title: 'POD-1 all passed: the regular ones start',
+    title: 'POD-1 regular containers start when all init containers have succeeded',
     pod: pod({ initContainers: init('i', 'j') }),
     runtime: inSandbox(record('i', 'exited'), record('j', 'exited')),
     want: '+a#0 +b#0',
   },
   {
-    title: 'a failed init container is repeated',
+    title: 'a failed init container is restarted',
     pod: pod({ initContainers: init('i') }),
     runtime: inSandbox(record('i', 'exited', { exitCode: 1 })),
     want: '+i#1',
   },
   {
-    title: 'a failed init container ends a pod that never restarts',
+    title: 'a failed init container fails a pod that never restarts',
     pod: pod({ ...jobSpec, initContainers: init('i') }),
     runtime: inSandbox(record('i', 'exited', { exitCode: 1 })),
     want: 'finished',
   },
   {
-    title: 'a forgotten init container is not repeated once regular ones ran',
+    title: 'a removed init container is not rerun once regular containers have run',
     pod: pod({ initContainers: init('i') }),
     runtime: inSandbox(record('a', 'running'), record('b', 'running')),
     want: '',
   },
   {
-    title: 'a sidecar that runs lets the rest start beside it',
+    title: 'a running sidecar lets the other containers start',
     pod: pod({ initContainers: [sidecar] }),
     runtime: inSandbox(record('side', 'running')),
     want: '+a#0 +b#0',
   },
   {
-    title: 'POD-1 a sidecar that has not started up holds the rest back',
+    title: 'POD-1 a sidecar that has not started blocks the other containers',
     pod: pod({ initContainers: [sidecar] }),
     runtime: inSandbox(record('side', 'running')),
     probes: { startup: () => 'pending' },
     want: '',
   },
   {
-    title: 'a sidecar that ended is started again beside running containers',
+    title: 'an exited sidecar is restarted while other containers run',
     pod: pod({ initContainers: [sidecar] }),
     runtime: inSandbox(record('side', 'exited'), record('a', 'running'), record('b', 'running')),
     want: '+side#1',
@@ -180,19 +180,19 @@ const cases: Case[] = [
     want: '-a(changed)',
   },
   {
-    title: 'a failed liveness probe kills',
+    title: 'a failed liveness probe kills the container',
     runtime: inSandbox(record('a', 'running'), record('b', 'running')),
     probes: { liveness: (id) => (id === 'b-0' ? 'failed' : 'passed') },
     want: '-b(liveness)',
   },
   {
-    title: 'a failed startup probe kills',
+    title: 'a failed startup probe kills the container',
     runtime: inSandbox(record('a', 'running'), record('b', 'running')),
     probes: { startup: (id) => (id === 'a-0' ? 'failed' : 'passed') },
     want: '-a(startup)',
   },
   {
-    title: 'a dead sandbox is replaced and everything starts anew',
+    title: 'a dead sandbox is replaced and all containers restart',
     runtime: {
       sandboxes: [dead],
       containers: [record('a', 'exited', { exitCode: 255 }), record('b', 'exited', { exitCode: 255 })],
@@ -200,7 +200,7 @@ const cases: Case[] = [
     want: 'sandbox#1 +a#1 +b#1',
   },
   {
-    title: 'a dead sandbox of a pod that never restarts is the end of it',
+    title: 'a dead sandbox finishes a pod that never restarts',
     pod: pod(jobSpec),
     runtime: {
       sandboxes: [dead],
@@ -209,7 +209,7 @@ const cases: Case[] = [
     want: 'finished',
   },
   {
-    title: 'what the runtime forgot, the status still counts',
+    title: 'attempts are counted from the status if the runtime has lost the container',
     runtime: { sandboxes: [], containers: [] },
     previous: {
       containerStatuses: [
@@ -220,7 +220,7 @@ const cases: Case[] = [
     want: 'sandbox#0 +a#5 +b#0',
   },
   {
-    title: 'a job that the status knows as ended is not run again',
+    title: 'a job that has terminated according to its status is not run again',
     pod: pod({ ...jobSpec, containers: [{ name: 'a', image }] }),
     runtime: { sandboxes: [], containers: [] },
     previous: {

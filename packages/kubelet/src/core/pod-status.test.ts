@@ -79,7 +79,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
     'Running',
   ],
   [
-    'a crash that is repeated on failure',
+    'a crash under OnFailure',
     { pod: pod({ restartPolicy: 'OnFailure' }), runtime: withRuns(run('a', 'exited', crash)) },
     'Running',
   ],
@@ -104,7 +104,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
     'Pending',
   ],
   [
-    'an init container failed for good',
+    'an init container failed permanently',
     {
       pod: pod({ restartPolicy: 'Never', initContainers: [{ name: 'i' }] }),
       runtime: withRuns(run('i', 'exited', crash)),
@@ -112,7 +112,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
     'Failed',
   ],
   [
-    'a deleted pod whose container ended well',
+    'a deleted pod whose container succeeded',
     { runtime: withRuns(run('a', 'exited')), isFinished: true },
     'Succeeded',
   ],
@@ -122,7 +122,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
     'Failed',
   ],
   [
-    'one ended well and the other is repeated on failure',
+    'one succeeded and the other failed under OnFailure',
     {
       pod: pod({ ...two, restartPolicy: 'OnFailure' }),
       runtime: withRuns(run('a', 'exited'), run('b', 'exited', crash)),
@@ -130,7 +130,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
     'Running',
   ],
   [
-    'one failed for good and the other still runs',
+    'one failed permanently and the other is still running',
     {
       pod: pod({ ...two, restartPolicy: 'Never' }),
       runtime: withRuns(run('a', 'exited', crash), run('b', 'running')),
@@ -155,7 +155,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
     },
     'Running',
   ],
-  ['refused by the node', { failure: { reason: 'OutOfcpu', message: 'm' } }, 'Failed'],
+  ['rejected by the node', { failure: { reason: 'OutOfcpu', message: 'm' } }, 'Failed'],
   [
     'STATUS-1 a terminal phase stays',
     { previous: { phase: 'Succeeded' }, runtime: withRuns(run('a', 'running')) },

@@ -4,7 +4,7 @@
  *   STATUS-1  a terminal phase is never left
  *   STATUS-2  a condition's transition time changes only together with its status
  */
-import { podRequests, quantityOf } from '@kubelab/api';
+import { isPodTerminal, podRequests, quantityOf } from '@kubelab/api';
 import { assert, rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
@@ -17,7 +17,6 @@ import {
   type ContainerStatus,
   containerStatusesOf,
   initContainers,
-  isPodTerminal,
   type PodObject,
   type PodRuntime,
   type PodStatus,
@@ -82,11 +81,11 @@ export function podStatus(input: PodStatusInput): PodStatus {
     .map(({ status }) => status);
   const ephemeral = statuses.filter(({ kind }) => kind === 'ephemeral').map(({ status }) => status);
   const phase = phaseOf(input, containerStatuses, initContainerStatuses, isRestarting);
-  assert(!isPodTerminal(previous) || previous?.phase === phase, 'STATUS-1');
+  assert(!isPodTerminal({ status: previous }) || previous?.phase === phase, 'STATUS-1');
   const hostIps = input.hostIps ?? [input.hostIp];
   const ips = pod.spec.hostNetwork === true && sandbox !== undefined ? hostIps : addressesOf(sandbox);
   const ip = ips[0] ?? '';
-  const isOver = input.isFinished || isPodTerminal(previous);
+  const isOver = input.isFinished || isPodTerminal({ status: previous });
   const podIps = ip === '' && isOver ? (previous?.podIPs ?? []).map((entry) => entry.ip) : ips;
   const { generation } = pod.metadata;
   // kubectl only shows a rejected pod's reason if no container has a reason of its own.
@@ -164,7 +163,7 @@ function initialized(pod: PodObject, containers: readonly ContainerRecord[], pro
 
 function failureOf({ failure, previous }: PodStatusInput): { reason?: string; message?: string } {
   if (failure !== undefined) return { reason: failure.reason, message: failure.message };
-  if (!isPodTerminal(previous)) return {};
+  if (!isPodTerminal({ status: previous })) return {};
   return {
     ...(previous?.reason === undefined ? {} : { reason: previous.reason }),
     ...(previous?.message === undefined ? {} : { message: previous.message }),
@@ -178,7 +177,7 @@ function phaseOf(
   isRestarting: boolean,
 ): string {
   const { pod, previous } = input;
-  if (isPodTerminal(previous)) return previous?.phase ?? 'Failed'; // STATUS-1
+  if (isPodTerminal({ status: previous })) return previous?.phase ?? 'Failed'; // STATUS-1
   if (input.failure !== undefined) return 'Failed';
   const succeeded = regular.filter((status) => status.state?.terminated?.exitCode === 0).length;
   if (input.isFinished) return succeeded === regular.length ? 'Succeeded' : 'Failed';

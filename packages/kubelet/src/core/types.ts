@@ -92,10 +92,6 @@ export function newestByName(containers: readonly ContainerRecord[]): Map<string
   return newest;
 }
 
-export function isPodTerminal(status: DeepReadonly<PodStatus> | undefined): boolean {
-  return status?.phase === 'Failed' || status?.phase === 'Succeeded';
-}
-
 /** Records an event about a pod, or about one of its containers if `container` is set. */
 export type PodEvent = (
   pod: PodObject,

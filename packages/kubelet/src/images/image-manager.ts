@@ -59,7 +59,7 @@ export class ImageManager {
 
   /** Makes sure that the engine has the image and returns it. Throws `ImageError`. */
   async ensure(pod: PodObject, container: ContainerSpec): Promise<ImageInfo> {
-    const asker = { pod, container: container.name };
+    const requester = { pod, container: container.name };
     const { runtime } = this.#options;
     const image = container.image ?? '';
     const problem = imageNameProblem(image);
@@ -67,7 +67,7 @@ export class ImageManager {
       const quoted = JSON.stringify(image);
       const parsed = `couldn't parse image name ${quoted}: ${problem}`;
       const message = `Failed to apply default image tag ${quoted}: ${parsed}`;
-      this.#event(asker, 'Warning', 'InspectFailed', message);
+      this.#event(requester, 'Warning', 'InspectFailed', message);
       throw new ImageError('InvalidImageName', message);
     }
     const policy = pullPolicyOf(container);
@@ -76,7 +76,7 @@ export class ImageManager {
     const present = known ?? (policy === 'Never' ? await this.#takeLoaded(image) : undefined);
     if (present !== undefined && (policy !== 'Always' || (await this.#isCurrent(image, present)))) {
       this.#event(
-        asker,
+        requester,
         'Normal',
         'Pulled',
         `Container image "${image}" already present on machine and can be accessed by the pod`,
@@ -85,11 +85,11 @@ export class ImageManager {
     }
     if (policy === 'Never') {
       const message = `Container image "${image}" is not present with pull policy of Never`;
-      this.#event(asker, 'Warning', 'ErrImageNeverPull', message);
+      this.#event(requester, 'Warning', 'ErrImageNeverPull', message);
       throw new ImageError('ErrImageNeverPull', message);
     }
-    this.#checkBackoff(asker, image);
-    return this.#fetch(asker, image);
+    this.#checkBackoff(requester, image);
+    return this.#fetch(requester, image);
   }
 
   /** Fetches an image that was loaded into the lab while this node was stopped or did not exist yet. */
@@ -115,34 +115,34 @@ export class ImageManager {
     return false;
   }
 
-  #checkBackoff(asker: Asker, image: string): void {
-    const key = backoffKey(asker.pod, image);
+  #checkBackoff(requester: Requester, image: string): void {
+    const key = backoffKey(requester.pod, image);
     const failure = this.#lastFailures.get(key);
     if (failure === undefined) return;
     const now = this.#options.clock.now();
     const remaining = this.#backoff.remainingMs(key, failure.atMs, now);
     if (remaining > 0) {
       const message = `Back-off pulling image "${image}"`;
-      this.#event(asker, 'Normal', 'BackOff', message);
+      this.#event(requester, 'Normal', 'BackOff', message);
       throw new ImageError('ImagePullBackOff', `${message}: ErrImagePull: ${failure.message}`, remaining);
     }
   }
 
-  async #fetch(asker: Asker, image: string): Promise<ImageInfo> {
+  async #fetch(requester: Requester, image: string): Promise<ImageInfo> {
     const { clock, runtime } = this.#options;
-    this.#event(asker, 'Normal', 'Pulling', `Pulling image "${image}"`);
+    this.#event(requester, 'Normal', 'Pulling', `Pulling image "${image}"`);
     const startMs = clock.monotonic();
-    const key = backoffKey(asker.pod, image);
+    const key = backoffKey(requester.pod, image);
     try {
-      await this.#once(image, () => this.#slots.run(() => this.#fetchFromAnywhere(asker, image)));
+      await this.#once(image, () => this.#slots.run(() => this.#fetchFromAnywhere(requester, image)));
       const info = await runtime.imageStatus(image);
-      if (info === undefined) throw new Error('what was loaded does not hold the image');
+      if (info === undefined) throw new Error('the loaded archive does not contain the image');
       this.#lastFailures.delete(key);
       this.#backoff.forget(key);
       const took = `${((clock.monotonic() - startMs) / 1000).toFixed(3)}s`;
       const size = `Image size: ${info.sizeBytes} bytes.`;
       this.#event(
-        asker,
+        requester,
         'Normal',
         'Pulled',
         `Successfully pulled image "${image}" in ${took} (${took} including waiting). ${size}`,
@@ -153,7 +153,7 @@ export class ImageManager {
       this.#backoff.next(key, this.#lastFailures.get(key)?.atMs ?? now, now);
       const message = `failed to pull image "${image}": ${errorMessage(error)}`;
       this.#lastFailures.set(key, { atMs: now, message });
-      this.#event(asker, 'Warning', 'Failed', `Failed to pull image "${image}": ${errorMessage(error)}`);
+      this.#event(requester, 'Warning', 'Failed', `Failed to pull image "${image}": ${errorMessage(error)}`);
       throw new ImageError('ErrImagePull', message, BACK_OFF_SHOWS_AFTER_MS);
     }
   }
@@ -165,16 +165,16 @@ export class ImageManager {
     return running as Promise<T>;
   }
 
-  async #fetchFromAnywhere(asker: Asker, image: string): Promise<void> {
+  async #fetchFromAnywhere(requester: Requester, image: string): Promise<void> {
     const failures = await this.#load(image, 'all');
     if (failures === undefined) return;
     try {
-      await this.#pull(asker, image);
+      await this.#pull(requester, image);
     } catch (error) {
       const isLimited = RATE_LIMIT.test(errorMessage(error)) && this.#options.sources.length > 0;
       const wayOut =
-        `each node pulls for itself, without the machine's login: after "docker pull ${image}" on the machine, ` +
-        'or "kubelab load" of an archive, all nodes get the image from there';
+        `nodes pull without the host's credentials: run "docker pull ${image}" on the host, ` +
+        'or "kubelab load" with an archive, and all nodes will get the image from there';
       throw new Error([...failures, errorMessage(error), ...(isLimited ? [wayOut] : [])].join('; '), {
         cause: error,
       });
@@ -191,7 +191,7 @@ export class ImageManager {
         if (sourceId === undefined) continue;
         await runtime.loadImage(await source.archive(image, scope), image);
         const info = await runtime.imageStatus(image);
-        if (info === undefined) throw new Error('what was loaded does not hold the image');
+        if (info === undefined) throw new Error('the loaded archive does not contain the image');
         this.#loadedFrom.set(image, { sourceId, id: info.id });
         log.info('image loaded', { image, source: source.name });
         return undefined;
@@ -204,9 +204,9 @@ export class ImageManager {
   }
 
   /** Tries all matching secrets until one is accepted. Without any, pulls anonymously. */
-  async #pull(asker: Asker, image: string): Promise<void> {
+  async #pull(requester: Requester, image: string): Promise<void> {
     const { runtime } = this.#options;
-    const [first, ...others] = credentialsFor(image, await this.#dockerConfigs(asker));
+    const [first, ...others] = credentialsFor(image, await this.#dockerConfigs(requester));
     let problem: unknown;
     for (const credentials of [first, ...others]) {
       try {
@@ -219,17 +219,17 @@ export class ImageManager {
     throw problem;
   }
 
-  async #dockerConfigs(asker: Asker) {
-    const names = (asker.pod.spec.imagePullSecrets ?? []).flatMap(({ name }) =>
+  async #dockerConfigs(requester: Requester) {
+    const names = (requester.pod.spec.imagePullSecrets ?? []).flatMap(({ name }) =>
       name === undefined ? [] : [name],
     );
-    const namespace = asker.pod.metadata.namespace ?? '';
+    const namespace = requester.pod.metadata.namespace ?? '';
     const secrets = await Promise.all(names.map((name) => this.#options.objects.secret(namespace, name)));
     return secrets.flatMap((secret, index) => {
       const text = secret?.data?.['.dockerconfigjson'] ?? secret?.data?.['.dockercfg'];
       if (text === undefined) {
         const message = `Unable to retrieve some image pull secrets (${names[index]}); attempting to pull the image may not succeed.`;
-        this.#event(asker, 'Warning', 'FailedToRetrieveImagePullSecret', message);
+        this.#event(requester, 'Warning', 'FailedToRetrieveImagePullSecret', message);
         return [];
       }
       return [parseDockerConfig(Buffer.from(text, 'base64').toString('utf8'))];
@@ -241,13 +241,13 @@ export class ImageManager {
     for (const key of this.#lastFailures.keys()) if (key.startsWith(podUid)) this.#lastFailures.delete(key);
   }
 
-  #event({ pod, container }: Asker, type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #event({ pod, container }: Requester, type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#options.event(pod, type, reason, message, container);
   }
 }
 
 /** The pod and the container that need the image. */
-interface Asker {
+interface Requester {
   readonly pod: PodObject;
   readonly container: string;
 }

@@ -79,13 +79,13 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
         return undefined;
       }
       const text = await textOf(body);
-      if (code !== 200) throw new Error(`image server answered ${code}: ${text}`);
+      if (code !== 200) throw new Error(`image server responded with ${code}: ${text}`);
       const { id } = JSON.parse(text) as { id: string };
       return id;
     },
     async archive(image, scope) {
       const { code, body } = await get('save', image, scope);
-      if (code !== 200) throw new Error(`image server answered ${code}: ${await textOf(body)}`);
+      if (code !== 200) throw new Error(`image server responded with ${code}: ${await textOf(body)}`);
       return body;
     },
   };
@@ -103,7 +103,7 @@ export async function serverSource(options: ImageServerOptions): Promise<ImageSo
       const request = https.get(url, { agent, timeout }, (response) =>
         resolve({ code: response.statusCode ?? 0, body: response }),
       );
-      request.on('timeout', () => request.destroy(new Error('image server does not answer')));
+      request.on('timeout', () => request.destroy(new Error('image server is not responding')));
       request.on('error', reject);
     });
   }

@@ -105,7 +105,7 @@ test('falls back to the registry if an archive does not contain the image', asyn
     archive: async () => Readable.from(['web=1']),
   };
   const { runtime, ensure } = setUp([other]);
-  await assert.rejects(ensure(image, 'IfNotPresent'), /does not hold the image; no registry/);
+  await assert.rejects(ensure(image, 'IfNotPresent'), /does not contain the image; no registry/);
   assert.deepEqual(runtime.done, ['load web', `pull ${image}`]);
 });
 
@@ -144,10 +144,7 @@ test('a registry’s rate limit is reported with a workaround that needs no pull
   const ofMachine: Record<string, string> = {};
   const { clock, runtime, ensure } = setUp([source('server', ofMachine)]);
   runtime.pullImage = () => Promise.reject(new Error('unexpected status: 429 Too Many Requests'));
-  await assert.rejects(
-    ensure('nginx', 'Always'),
-    /429 Too Many Requests; .*"docker pull nginx" on the machine/,
-  );
+  await assert.rejects(ensure('nginx', 'Always'), /429 Too Many Requests; .*"docker pull nginx" on the host/);
   ofMachine['nginx'] = '1';
   await clock.advance(10_000);
   assert.equal((await ensure('nginx', 'Always')).id, '1');

@@ -47,7 +47,7 @@ export class LogCopy {
   }
 
   stop(): void {
-    this.#stop.abort(new Error('nobody reads it'));
+    this.#stop.abort(new Error('the log has no readers'));
   }
 
   #sink(stream: string, after: string | undefined): Writable {

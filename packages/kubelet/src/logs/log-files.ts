@@ -43,7 +43,7 @@ export class LogFiles {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
-    const warn = (err: unknown) => log.warn('log files not kept', { err: errorMessage(err) });
+    const warn = (err: unknown) => log.warn('failed to sync log files', { err: errorMessage(err) });
     await repeat({ clock, intervalMs: SYNC_MS, signal }, () => this.sync(), warn);
     for (const copy of this.#copies.values()) copy.stop();
   }
@@ -79,7 +79,7 @@ export class LogFiles {
   /** An error with one file must not prevent the others from being handled. */
   async #attempt(name: string, work: () => Promise<void>): Promise<void> {
     await work().catch((err: unknown) =>
-      this.#options.log.warn('log file not kept', { name, err: errorMessage(err) }),
+      this.#options.log.warn('failed to update a log file', { name, err: errorMessage(err) }),
     );
   }
 
@@ -90,7 +90,7 @@ export class LogFiles {
     const copy = new LogCopy({ runtime, record, path, fileBytesMax, filesMax, clock });
     this.#copies.set(record.id, copy);
     copy.run().catch((err: unknown) => {
-      log.warn('log not copied', { container: record.name, err: errorMessage(err) });
+      log.warn('failed to copy a log', { container: record.name, err: errorMessage(err) });
       this.#copies.delete(record.id); // the next pass tries again
     });
   }

@@ -68,7 +68,7 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
         }
       } catch (error) {
         // The container is removed even if its log could not be kept.
-        log.debug('log of a removed container not kept', { id, err: errorMessage(error) });
+        log.debug('failed to keep the log of a removed container', { id, err: errorMessage(error) });
       }
       await runtime.removeContainer(id);
     },

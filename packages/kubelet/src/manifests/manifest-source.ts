@@ -71,7 +71,7 @@ async function readFolder(
       });
       isChanged = replace(found, file, pods) || isChanged;
     } catch (error) {
-      options.log.warn('manifest not taken', { file, err: errorMessage(error) });
+      options.log.warn('failed to read a manifest', { file, err: errorMessage(error) });
     }
   }
   return isChanged;
@@ -120,7 +120,7 @@ function followFolder(
     });
     watcher.on('error', () => undefined); // periodic checks continue
   } catch (error) {
-    log.info('the manifest folder is looked at from time to time only', { path, err: errorMessage(error) });
+    log.info('cannot watch the manifest folder, falling back to polling', { path, err: errorMessage(error) });
   }
   void every(clock, flags['file-check-frequency'], signal, look);
 }
@@ -135,12 +135,12 @@ async function readUrl(
       headers,
       signal: AbortSignal.timeout(HTTP_TIMEOUT_MS),
     });
-    if (!response.ok) throw new Error(`the server answered ${response.status}`);
+    if (!response.ok) throw new Error(`the server responded with ${response.status}`);
     const bytes = new Uint8Array(await response.arrayBuffer());
     if (bytes.length > MANIFEST_BYTES_MAX) throw new Error('the manifest is larger than 4 MiB');
     return replace(found, url, await readManifest(bytes, { source: 'http', nodeName, place: url }));
   } catch (error) {
-    log.warn('manifest not taken', { url: new URL(url).origin, err: errorMessage(error) });
+    log.warn('failed to read a manifest', { url: new URL(url).origin, err: errorMessage(error) });
     return false;
   }
 }

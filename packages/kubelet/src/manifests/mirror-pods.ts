@@ -73,7 +73,7 @@ export class MirrorPods {
       try {
         await this.#reconcile();
       } catch (err) {
-        this.#options.log.warn('mirror pods not written', { err: errorMessage(err) });
+        this.#options.log.warn('failed to sync mirror pods', { err: errorMessage(err) });
         this.#isAsked = true;
         await this.#options.clock.sleep(RETRY_MS);
       }

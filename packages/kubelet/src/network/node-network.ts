@@ -68,7 +68,9 @@ export class NodeNetwork {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
     while (!signal.aborted) {
-      await this.#reconcile().catch((err: unknown) => log.warn('network not reconciled', { err }));
+      await this.#reconcile().catch((err: unknown) =>
+        log.warn('failed to reconcile the node network', { err }),
+      );
       await this.#pause.take(clock, RESYNC_MS, signal);
     }
   }
@@ -142,7 +144,7 @@ export class NodeNetwork {
     try {
       if ((await readFile(setting, 'utf8')).trim() !== '1') await writeFile(setting, '1');
     } catch (err) {
-      this.#options.log.warn('forwarding not enabled: pods will not reach other nodes', { err });
+      this.#options.log.warn('failed to enable IP forwarding: pods will not reach other nodes', { err });
     }
   }
 }

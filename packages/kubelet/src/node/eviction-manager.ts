@@ -56,7 +56,7 @@ export class EvictionManager {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
-    const warn = (err: unknown) => log.warn('node pressure not measured', { err: errorMessage(err) });
+    const warn = (err: unknown) => log.warn('failed to measure node pressure', { err: errorMessage(err) });
     await repeat({ clock, intervalMs: MEASURE_MS, signal }, () => this.#pass(), warn);
   }
 
@@ -130,7 +130,7 @@ export class EvictionManager {
     const [victim] = rankForEviction(pods, signal, usageOf);
     reporter.tell('Warning', 'EvictionThresholdMet', `Attempting to reclaim ${resourceOf(met.threshold)}`);
     if (victim === undefined) {
-      log.warn('the node is short of something and no pod may be evicted', { signal });
+      log.warn('the node is under resource pressure, but no pod can be evicted', { signal });
       return;
     }
     const { uid, name } = victim.metadata;

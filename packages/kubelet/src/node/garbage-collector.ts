@@ -28,7 +28,7 @@ export class GarbageCollector {
     const [high, low] = [flags['image-gc-high-threshold'], flags['image-gc-low-threshold']];
     if (high < 0 || high > 100 || low < 0 || low > high) {
       throw new Error(
-        '--image-gc-low-threshold and --image-gc-high-threshold are percents, the low one first',
+        '--image-gc-low-threshold and --image-gc-high-threshold must be percentages, and the low threshold must not exceed the high one',
       );
     }
     this.#options = options;
@@ -48,7 +48,7 @@ export class GarbageCollector {
         const disk = await diskSignals((await runtime.imagePath()) ?? flags['root-dir']);
         if (disk !== undefined) await this.#removeImages(disk.bytes);
       } catch (err) {
-        log.warn('garbage not collected', { err: errorMessage(err) });
+        log.warn('garbage collection failed', { err: errorMessage(err) });
       }
     });
   }
@@ -73,7 +73,7 @@ export class GarbageCollector {
         freed += sizeBytes;
         log.info('unused image removed', { image: names[0] ?? id, sizeBytes });
       } catch (err) {
-        log.debug('image not removed', { image: names[0] ?? id, err: errorMessage(err) });
+        log.debug('failed to remove an image', { image: names[0] ?? id, err: errorMessage(err) });
       }
     }
     if (isShort && policy === this.#policy) {

@@ -71,7 +71,7 @@ export async function endPods(options: GracefulShutdownOptions, periods: Shutdow
     const left = () => options.pods().filter(isMember);
     const count = left().length;
     if (count === 0) continue;
-    log.info('ending pods before the node does', { group: name, count, periodMs });
+    log.info('terminating pods for node shutdown', { group: name, count, periodMs });
     for (const pod of left()) {
       const asked = pod.spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
       options.end(pod, Math.min(asked, Math.floor(periodMs / 1000)));

@@ -49,7 +49,7 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
       timeoutMs = Math.max(intervalMs, Math.min(TIMEOUT_FACTOR * slowMs, TIMEOUT_MS_MAX));
     } catch (err) {
       timeoutMs = Math.max(intervalMs, Math.min(2 * timeoutMs, TIMEOUT_MS_MAX));
-      log.warn('node lease not renewed', { err });
+      log.warn('failed to renew the node lease', { err });
     }
     await clock.sleep(Math.max(0, nextMs - clock.monotonic()), signal).catch(() => undefined);
   }

@@ -94,7 +94,7 @@ export class NodeReporter {
     }
     const wasReady = getCondition(this.#node.status?.conditions, 'Ready')?.status;
     const before = extendedResources(this.#node.status);
-    this.#tellChanges(this.#node, node);
+    this.#recordChanges(this.#node, node);
     this.#node = node;
     const isNews =
       getCondition(node.status?.conditions, 'Ready')?.status !== wasReady ||
@@ -122,7 +122,7 @@ export class NodeReporter {
         return;
       } catch (err) {
         if (signal.aborted) throw err;
-        log.warn('node not registered', { err: errorMessage(err) });
+        log.warn('failed to register the node', { err: errorMessage(err) });
         await clock.sleep(retryMs, signal);
       }
     }
@@ -138,7 +138,7 @@ export class NodeReporter {
       try {
         await this.#reportOnce();
       } catch (err) {
-        log.warn('node status not written', { err: errorMessage(err) });
+        log.warn('failed to update the node status', { err: errorMessage(err) });
         // A deliberately deleted Node is not registered again until the kubelet restarts or someone else creates it.
         if (isStatus(err, 'NotFound')) {
           await this.#pause.take(clock, updateMs, signal);
@@ -177,7 +177,7 @@ export class NodeReporter {
     try {
       const node = await client.create(Node, { metadata, spec, status: await this.#status(undefined) });
       this.#writtenAtMs = this.#context.clock.monotonic();
-      this.#tellChanges(undefined, node);
+      this.#recordChanges(undefined, node);
       return node;
     } catch (error) {
       if (!isStatus(error, 'AlreadyExists')) throw error;
@@ -211,10 +211,10 @@ export class NodeReporter {
       { subresource: 'status', type: 'strategic' },
     );
     this.#writtenAtMs = clock.monotonic();
-    this.#tellChanges(before, this.#node);
+    this.#recordChanges(before, this.#node);
   }
 
-  #tellChanges(before: NodeObject | undefined, after: NodeObject): void {
+  #recordChanges(before: NodeObject | undefined, after: NodeObject): void {
     for (const event of nodeEvents(before, after)) this.#event(after, event);
   }
 

@@ -65,7 +65,9 @@ export class PodCgroups {
       await this.#write(this.#parent, { cpuShares: cpuShares(allocatable.cpuMillis), memoryBytes });
       return true;
     } catch (error) {
-      log.warn('pods may also use what is reserved', { err: errorMessage(error) });
+      log.warn('cannot enforce node allocatable, so pods may use reserved resources', {
+        err: errorMessage(error),
+      });
       return false;
     }
   }
@@ -79,7 +81,7 @@ export class PodCgroups {
       await this.#write(cgroup, podCgroupSettings(pod, this.#options.size));
       return cgroup;
     } catch (error) {
-      this.#options.log.warn('the limits of a pod as a whole are not enforced', {
+      this.#options.log.warn('pod-level limits are not enforced', {
         pod: pod.metadata.name,
         err: errorMessage(error),
       });

@@ -76,7 +76,7 @@ export class PluginRegistry {
         () => undefined,
       );
     } catch (error) {
-      log.warn('the folder for drivers cannot be watched', { folder, err: errorMessage(error) });
+      log.warn('cannot watch the plugin registration folder', { folder, err: errorMessage(error) });
     }
     signal.addEventListener('abort', () => this.#stop(), { once: true });
     await this.#scan();
@@ -104,11 +104,11 @@ export class PluginRegistry {
       for (const [key, { name, plugins }] of gone) {
         this.#found.delete(key);
         await plugins.remove(key);
-        log.info('a driver has left', { driver: name });
+        log.info('driver deregistered', { driver: name });
       }
       for (const [key, path] of sockets) if (!this.#found.has(key)) await this.#register(key, path);
     } catch (error) {
-      log.warn('drivers could not be looked for', { folder, err: errorMessage(error) });
+      log.warn('failed to scan for drivers', { folder, err: errorMessage(error) });
     } finally {
       this.#isScanning = false;
       this.#scanSoon(RESCAN_MS);
@@ -125,19 +125,19 @@ export class PluginRegistry {
       let error = '';
       try {
         const plugins = this.#options.types.get(info.type);
-        if (plugins === undefined) throw new Error(`plugins of the type ${info.type} are not served`);
+        if (plugins === undefined) throw new Error(`plugins of type ${info.type} are not supported`);
         const endpoint = info.endpoint.replace(/^unix:\/\//, '');
         await plugins.add(key, info.name, endpoint === '' ? path : endpoint, info.supportedVersions);
         this.#found.set(key, { name: info.name, plugins });
-        log.info('a driver is registered', { driver: info.name });
+        log.info('driver registered', { driver: info.name });
       } catch (reason) {
         error = errorMessage(reason);
-        log.warn('a driver was not registered', { driver: info.name, err: error });
+        log.warn('failed to register a driver', { driver: info.name, err: error });
       }
       const status = { pluginRegistered: error === '', error };
       await channel.unary(service, 'NotifyRegistrationStatus', status, options);
     } catch (error) {
-      log.warn('a socket for drivers does not answer', { path, err: errorMessage(error) });
+      log.warn('a plugin registration socket is not responding', { path, err: errorMessage(error) });
     } finally {
       channel.close();
     }

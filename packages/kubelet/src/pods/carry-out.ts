@@ -129,7 +129,7 @@ async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Pr
 
 /** Reports a pod that cannot start now, unless that was done before the attempt. */
 function waiting({ deps, view }: Worker, runtime: PodRuntime): false {
-  if (!deps.tellsProgress) view.tell(runtime);
+  if (!deps.reportsProgress) view.tell(runtime);
   return false;
 }
 
@@ -157,7 +157,7 @@ function sandboxFailed({ deps, view, waker }: Worker, error: unknown): undefined
   if (error instanceof RuntimeError && error.reason === 'down') throw error;
   const message = `Failed to create pod sandbox: ${errorMessage(error)}`;
   deps.event(view.pod, 'Warning', 'FailedCreatePodSandBox', message);
-  deps.log.warn('sandbox not created', { pod: view.pod.metadata.name, err: error });
+  deps.log.warn('failed to create the pod sandbox', { pod: view.pod.metadata.name, err: error });
   view.runtime = undefined;
   waker.failed(WHOLE_POD);
 }
@@ -165,7 +165,7 @@ function sandboxFailed({ deps, view, waker }: Worker, error: unknown): undefined
 export function volumesFailed({ deps, view, waker }: Worker, error: unknown): undefined {
   const message = error instanceof SetUpError ? error.message : errorMessage(error);
   deps.event(view.pod, 'Warning', 'FailedMount', message);
-  deps.log.warn('volumes not set up', { pod: view.pod.metadata.name, err: message });
+  deps.log.warn('failed to set up volumes', { pod: view.pod.metadata.name, err: message });
   waker.failed(WHOLE_POD);
 }
 
@@ -256,7 +256,7 @@ async function tryStart(
     if (!(error instanceof StartError)) throw error;
     view.waiting.set(name, error.waiting);
     const { reason } = error.waiting;
-    deps.log.warn('container not started', {
+    deps.log.warn('failed to start a container', {
       pod: view.pod.metadata.name,
       container: name,
       reason,

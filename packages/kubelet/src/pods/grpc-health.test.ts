@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { askGrpcHealth, frame } from './grpc-health.ts';
+import { probeGrpc, frame } from './grpc-health.ts';
 
 test('a gRPC probe checks the health of the named service', async (context) => {
   const server = createServer();
@@ -19,15 +19,15 @@ test('a gRPC probe checks the health of the named service', async (context) => {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   context.after(() => server.close());
   const { port } = server.address() as AddressInfo;
-  assert.deepEqual(await askGrpcHealth('127.0.0.1', port, 'shop', 1_000), {
+  assert.deepEqual(await probeGrpc('127.0.0.1', port, 'shop', 1_000), {
     ok: true,
     output: 'service healthy',
   });
   assert.match(
-    (await askGrpcHealth('127.0.0.1', port, 'other', 1_000)).output,
+    (await probeGrpc('127.0.0.1', port, 'other', 1_000)).output,
     /^error: health rpc probe failed: rpc error: code = NotFound desc = $/,
   );
-  assert.deepEqual(await askGrpcHealth('127.0.0.1', 1, '', 1_000), {
+  assert.deepEqual(await probeGrpc('127.0.0.1', 1, '', 1_000), {
     ok: false,
     output: 'timeout: failed to connect service "127.0.0.1:1" within 1s: context deadline exceeded',
   });

@@ -10,12 +10,7 @@ const FRAME_HEADER_BYTES = 5;
  * Implements `grpc.health.v1.Health/Check` directly over HTTP/2: the request is one string, and the reply one enum, so probes need no gRPC
  * library.
  */
-export function askGrpcHealth(
-  host: string,
-  port: number,
-  service: string,
-  timeoutMs: number,
-): Promise<Outcome> {
+export function probeGrpc(host: string, port: number, service: string, timeoutMs: number): Promise<Outcome> {
   return new Promise((resolve) => {
     const session = connect(`http://${hostPort(host, port)}`);
     const finish = (outcome: Outcome) => {

@@ -28,14 +28,14 @@ export async function runHandler(
   if (target.runtime.isHollow) return { ok: true, output: '' };
   try {
     if (handler.exec !== undefined) return await runCommand(handler.exec.command ?? [], target, timeoutMs);
-    if (handler.httpGet !== undefined) return await askHttp(handler.httpGet, target, timeoutMs);
+    if (handler.httpGet !== undefined) return await probeHttp(handler.httpGet, target, timeoutMs);
     if (handler.tcpSocket !== undefined) {
       const { host, port } = handler.tcpSocket;
       return await connectTcp(host ?? target.podIp, portNumber(port, target.container), timeoutMs);
     }
     if (handler.grpc !== undefined) {
-      const { askGrpcHealth } = await import('./grpc-health.ts');
-      return await askGrpcHealth(target.podIp, handler.grpc.port, handler.grpc.service ?? '', timeoutMs);
+      const { probeGrpc } = await import('./grpc-health.ts');
+      return await probeGrpc(target.podIp, handler.grpc.port, handler.grpc.service ?? '', timeoutMs);
     }
     if (handler.sleep !== undefined) await target.clock.sleep(handler.sleep.seconds * 1000);
     return { ok: true, output: '' };
@@ -73,7 +73,7 @@ const REDIRECTS_MAX = 10;
 const REDIRECT_CODES = new Set([301, 302, 303, 307, 308]);
 
 /** Redirects to the same host are followed. One to another host counts as a success with a warning. */
-async function askHttp(spec: HttpGet, target: HandlerTarget, timeoutMs: number): Promise<Outcome> {
+async function probeHttp(spec: HttpGet, target: HandlerTarget, timeoutMs: number): Promise<Outcome> {
   const signal = AbortSignal.timeout(timeoutMs);
   const headers: Record<string, string> = { 'User-Agent': 'kube-probe/1.36', Accept: '*/*' };
   for (const { name, value } of spec.httpHeaders ?? []) headers[name] = value;

@@ -73,7 +73,7 @@ async function relistUntil(options: PlegOptions, ended: Promise<void>, signal: A
 async function answer<T>({ clock }: PlegOptions, promise: Promise<T>): Promise<T> {
   const tooLate = Promise.withResolvers<never>();
   const timer = clock.setTimer(ANSWER_MS_MAX, () =>
-    tooLate.reject(new Error(`the container runtime has not answered for ${ANSWER_MS_MAX / 1000} s`)),
+    tooLate.reject(new Error(`the container runtime has not responded for ${ANSWER_MS_MAX / 1000} s`)),
   );
   return Promise.race([promise, tooLate.promise]).finally(() => timer.cancel());
 }

@@ -45,7 +45,7 @@ export class PodManager {
     this.#pods.addHandler({
       onAdd: (pod) => this.#update(pod),
       onUpdate: (old, pod) => {
-        if (old.metadata.uid !== pod.metadata.uid || isPutBack(old, pod)) this.#remove(old);
+        if (old.metadata.uid !== pod.metadata.uid || wasRestored(old, pod)) this.#remove(old);
         this.#update(pod);
       },
       onDelete: (pod) => this.#remove(pod),
@@ -197,7 +197,7 @@ export class PodManager {
 }
 
 /** Whether a reset deleted and restored the pod while the watch was disconnected. Nothing else removes these fields. */
-function isPutBack(old: PodObject, pod: PodObject): boolean {
+function wasRestored(old: PodObject, pod: PodObject): boolean {
   return (
     (old.metadata.deletionTimestamp !== undefined && pod.metadata.deletionTimestamp === undefined) ||
     (old.status?.startTime !== undefined &&

@@ -1,4 +1,4 @@
-import { podQosClass } from '@kubelab/api';
+import { isPodTerminal, podQosClass } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { Refusal } from '../core/admission.ts';
 import type { WaitingReason } from '../core/container-status.ts';
@@ -16,7 +16,6 @@ import {
 } from '../core/resize.ts';
 import {
   containerStatusesOf,
-  isPodTerminal,
   noRuntime,
   type PodObject,
   type PodRuntime,
@@ -113,7 +112,7 @@ export class PodView {
   }
 
   get isTerminal(): boolean {
-    return isPodTerminal(this.previous());
+    return isPodTerminal({ status: this.previous() });
   }
 
   /** The state in the runtime: from memory, or from the runtime itself if it may have changed. */
@@ -144,7 +143,7 @@ export class PodView {
   /** The newest known status. Readiness gates and conditions of others are taken from the API. */
   previous(): DeepReadonly<PodStatus> | undefined {
     const told = this.pod.status;
-    if (this.#status === undefined || isPodTerminal(told)) return told;
+    if (this.#status === undefined || isPodTerminal({ status: told })) return told;
     return { ...this.#status, conditions: mergeConditions(this.#status.conditions, told?.conditions) };
   }
 
@@ -172,7 +171,7 @@ export class PodView {
   }
 
   /** Reports the last status again, with the current results of the probes. */
-  tellProbeResults(): void {
+  reportProbeResults(): void {
     if (this.#told !== undefined && this.isInApi) this.#report(this.#told);
   }
 

@@ -1,10 +1,10 @@
-import { isStatus, Pod } from '@kubelab/api';
+import { isPodTerminal, isStatus, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
-import { isPodTerminal, noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
+import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
 import { RuntimeError, type RuntimeEvent } from '../runtime/types.ts';
 import { nodeRefusal, partRefusal } from './admit-pod.ts';
 import { carryOut, GRACE_SECONDS_DEFAULT, restartAll, volumesFailed, type Worker } from './carry-out.ts';
@@ -54,7 +54,7 @@ export class PodWorker implements WorkerHandle {
     this.#view = new PodView(deps, pod, runtime);
     this.#waker = new Waker(deps.clock, () => this.kick());
     // If containers exist, an earlier kubelet has admitted the pod.
-    this.#admission = runtime.containers.length > 0 || isPodTerminal(pod.status) ? 'admitted' : 'pending';
+    this.#admission = runtime.containers.length > 0 || isPodTerminal(pod) ? 'admitted' : 'pending';
     this.#refreshedAtMs = deps.clock.monotonic();
     this.#shownFields = changeableFields(pod);
     this.#onGone = onGone;
@@ -150,7 +150,7 @@ export class PodWorker implements WorkerHandle {
 
   onProbeResult(): void {
     // A pass can take minutes, for example while containers stop, and Services must not wait for it.
-    if (this.#loop === 'passing' || this.#loop === 'due') this.#view.tellProbeResults();
+    if (this.#loop === 'passing' || this.#loop === 'due') this.#view.reportProbeResults();
     this.kick();
   }
 
@@ -172,7 +172,7 @@ export class PodWorker implements WorkerHandle {
       this.#view.runtime = undefined;
       // A runtime that was down wakes all workers when it is back.
       if (!(error instanceof RuntimeError && error.reason === 'down')) {
-        this.#log.warn('pod pass failed', { err: error });
+        this.#log.warn('failed to sync pod', { err: error });
         this.#waker.failed(PASS);
       }
     }
@@ -204,7 +204,7 @@ export class PodWorker implements WorkerHandle {
     if (plan.restartAll !== undefined) return restartAll(worker, plan.restartAll, runtime);
     const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
     // Report in parallel with the work that the pod has arrived, what it is waiting for, and how removed containers exited.
-    const isNews = this.#deps.tellsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
+    const isNews = this.#deps.reportsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
     if (isNews || !hasWork) view.tell(runtime);
     if (hasWork) await this.#carryOut(worker, plan, runtime);
     await this.#refreshVolumes();
@@ -291,11 +291,11 @@ export class PodWorker implements WorkerHandle {
     for (const { id, isReady } of after.sandboxes) if (isReady) await engine.stopPodSandbox(id);
     const sandboxes = after.sandboxes.map((sandbox) => ({ ...sandbox, isReady: false, ip: '' }));
     this.#view.runtime = { sandboxes, containers: after.containers };
-    if (!isPodTerminal(this.pod.status)) this.#view.tell(this.#view.runtime, true);
+    if (!isPodTerminal(this.pod)) this.#view.tell(this.#view.runtime, true);
     // Other pods may use its devices and CPUs now. After an error, this is repeated when the pod is deleted.
     await Promise.all(this.#deps.parts.map(async (part) => part.release?.(this.uid))).catch(
       (err: unknown) => {
-        this.#log.warn('devices or CPUs not released', { err: errorMessage(err) });
+        this.#log.warn('failed to release devices or CPUs', { err: errorMessage(err) });
       },
     );
   }

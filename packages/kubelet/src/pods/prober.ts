@@ -201,12 +201,12 @@ export class Prober implements ProbeResults {
     verdict.passes = outcome.ok;
     this.#options.workers.onProbeResult(uid);
     // #endregion
-    if (kind === 'startup' && outcome.ok) this.#askAtOnce(id, probed);
+    if (kind === 'startup' && outcome.ok) this.#probeImmediately(id, probed);
     return kind === 'readiness' || (kind === 'liveness' && outcome.ok);
   }
 
   /** After the startup probe has succeeded, the readiness probe runs immediately instead of after the rest of its period. */
-  #askAtOnce(id: string, probed: Probed): void {
+  #probeImmediately(id: string, probed: Probed): void {
     const readiness = probed.verdicts.get('readiness');
     const spec = specOf(probed.container, 'readiness');
     if (readiness === undefined || spec === undefined) return;

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage, must } from '@kubelab/component-base';
+import { errorMessage, must, TIMER_MS_MAX } from '@kubelab/component-base';
 import {
   securityModuleOptions,
   securityModuleProblem,
@@ -260,9 +260,6 @@ function targetOf({ pod, action, runtime }: StartInput): string | undefined {
   return record.id;
 }
 
-/** Hooks have no timeout, so this is the longest delay of a timer. */
-const HOOK_TIMEOUT_MS = 2 ** 31 - 1;
-
 /** Runs the hook. If it fails, the container is stopped and restarted according to the policy. Throws `StartError`. */
 export async function postStart(deps: PodDeps, input: StartInput, record: ContainerRecord): Promise<void> {
   const { pod, action } = input;
@@ -270,7 +267,8 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
   const hook = container.lifecycle?.postStart;
   if (hook === undefined) return;
   const target = { ...deps, containerId: record.id, container, podIp: sandboxOf(input).ip };
-  const { ok, output } = await runHandler(hook, target, HOOK_TIMEOUT_MS);
+  // Hooks have no timeout.
+  const { ok, output } = await runHandler(hook, target, TIMER_MS_MAX);
   if (ok) return;
   // The output may contain secrets, and more users can read events than the pod's status.
   deps.event(pod, 'Warning', 'FailedPostStartHook', 'PostStartHook failed', container.name);

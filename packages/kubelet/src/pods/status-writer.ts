@@ -117,7 +117,7 @@ export class StatusWriter {
         entry.written = text;
       } catch (error) {
         if (isStatus(error, 'NotFound', 'Conflict')) return; // the pod is gone, or another one has its name
-        this.#log.warn('pod status not written', { pod: entry.pod.metadata.name, err: error });
+        this.#log.warn('failed to update the pod status', { pod: entry.pod.metadata.name, err: error });
         await this.#clock.sleep(RETRY_MS);
       }
     }

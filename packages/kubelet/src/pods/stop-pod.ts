@@ -76,7 +76,7 @@ export function stopContainers(
     hurry(seconds) {
       stop.graceSeconds = seconds;
       untilMs = Math.min(untilMs, clock.monotonic() + seconds * 1000);
-      hurried.abort(new Error('less time is left'));
+      hurried.abort(new Error('the grace period was shortened'));
       hurried = new AbortController();
       // A second stop with a shorter timeout makes the runtime kill the container sooner.
       for (const id of stopping) void deps.runtime.stopContainer(id, seconds).catch(() => undefined);

@@ -60,5 +60,5 @@ export async function servePort(
   // The cluster only issues this certificate to a registered node, so the kubelet runs meanwhile.
   servingCertificate({ ...context, nodeName, path: issued })
     .then(serve)
-    .catch((err: unknown) => fatal("the kubelet's port cannot be served", err));
+    .catch((err: unknown) => fatal("failed to serve the kubelet's port", err));
 }

@@ -213,8 +213,8 @@ describe('the kubelet’s port', () => {
       ['another node', 403, stranger, undefined],
       ['a certificate of another CA', 401, forged, undefined],
       ['a token the API does not know', 401, undefined, 'wrong'],
-      ['a token without the right', 403, undefined, 'somebody'],
-      ['a token with the right', 200, undefined, 'friend'],
+      ['an unauthorized token', 403, undefined, 'somebody'],
+      ['an authorized token', 200, undefined, 'friend'],
     ];
     for (const [title, want, who, token] of cases) {
       for (const path of ['/pods', '/healthz', '/healthz/ping', '/metrics/slis'])

@@ -90,7 +90,7 @@ function reloadOnChange(server: Server, options: KubeletServerOptions, first: ob
       server.setSecureContext(current);
       options.log.info('serving certificates reloaded');
     } catch (err) {
-      options.log.warn('serving certificates not reloaded', { err });
+      options.log.warn('failed to reload the serving certificates', { err });
     }
   });
 }

@@ -9,7 +9,7 @@ import { connectEngine, type Engine } from '../runtime/docker/engine.ts';
 
 /** The reason why real containers cannot be tested here; undefined if they can. */
 export function engineSkipReason(): string | undefined {
-  if (process.getuid?.() !== 0) return 'needs root for an engine of its own';
+  if (process.getuid?.() !== 0) return 'needs root to start a separate Docker engine';
   const folders = ['/usr/sbin', '/usr/bin', '/sbin', '/bin', '/usr/local/bin'];
   const missing = ['dockerd', 'ip', 'unshare', 'nsenter', 'busybox'].filter(
     (tool) => !folders.some((folder) => existsSync(join(folder, tool))),

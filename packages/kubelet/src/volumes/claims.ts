@@ -62,6 +62,6 @@ export function unservedSource(source: object, name: string): VolumeError {
   return new VolumeError(
     driver === undefined
       ? `volume "${name}" is of the kind ${kind}, which this node cannot mount: use a CSI driver for it`
-      : `volume "${name}" is of the kind ${kind}, which needs the CSI driver ${driver}: use it by a volume of the kind csi`,
+      : `volume "${name}" is of the kind ${kind}, which needs the CSI driver ${driver}: use a csi volume instead`,
   );
 }

@@ -30,8 +30,11 @@ test('LABVOL-1 a handle that escapes its folder is rejected, and removes nothing
   t.after(() => rm(root, { recursive: true }));
   const volumes = new LabVolumes({ nodeDir: join(root, 'node') });
   await writeFile(join(root, 'precious'), '');
-  await assert.rejects(volumes.setUp({ ...node, volumeHandle: '../precious' }), /not one of ours/);
+  await assert.rejects(
+    volumes.setUp({ ...node, volumeHandle: '../precious' }),
+    /does not belong to a lab volume/,
+  );
   assert.equal(await volumes.remove('node/../precious,node/..'), 'node/../precious,node/..');
   assert.ok(existsSync(join(root, 'precious')));
-  await assert.rejects(volumes.setUp(shared), /no folder that it shares/);
+  await assert.rejects(volumes.setUp(shared), /has no shared folder/);
 });

@@ -61,9 +61,9 @@ export class LabVolumes {
     const { nodeDir, sharedDir } = this.#options;
     if (driver !== NODE_DRIVER && driver !== SHARED_DRIVER) return undefined;
     const parent = driver === NODE_DRIVER ? nodeDir : sharedDir;
-    if (parent === undefined) throw new VolumeError('this node has no folder that it shares with others');
+    if (parent === undefined) throw new VolumeError('this node has no shared folder');
     if (!HANDLE.test(volumeHandle))
-      throw new VolumeError(`volume handle "${volumeHandle}" is not one of ours`); // LABVOL-1
+      throw new VolumeError(`volume handle "${volumeHandle}" does not belong to a lab volume`); // LABVOL-1
     const folder = join(parent, volumeHandle);
     const made = await mkdir(folder, { recursive: true });
     if (deviceBytes !== undefined) {

@@ -47,7 +47,8 @@ async function mountDevice(folder: string, source: LocalDevice): Promise<void> {
   const device = isFile ? await loopDevice(path) : path;
   try {
     if ((await contentOf(device)) === '') {
-      if (isReadOnly) throw new VolumeError(`${path} has no file system, and is to be mounted read-only`);
+      if (isReadOnly)
+        throw new VolumeError(`${path} has no file system, and cannot be formatted for a read-only mount`);
       await runCommand(`mkfs.${fsType}`, [...(QUIET[fsType] ?? []), device]);
     }
     const options = [...mountOptions, ...(isReadOnly ? ['ro'] : [])];

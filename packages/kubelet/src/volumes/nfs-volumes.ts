@@ -48,7 +48,7 @@ export async function mountShare(
       throw new VolumeError(`cannot mount ${source}: NFS mounts are not available on a rootless engine`);
     if ((error as NodeJS.ErrnoException).code === 'ENOENT')
       throw new VolumeError(
-        `this node has no mount.nfs, which mounts ${source}: install the package nfs-common (nfs-utils) on it`,
+        `cannot mount ${source}: this node has no mount.nfs; install the package nfs-common (nfs-utils) on it`,
       );
     throw new VolumeError(`mounting ${source} failed: ${errorMessage(error)}`);
   }

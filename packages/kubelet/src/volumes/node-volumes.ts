@@ -24,7 +24,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
   const { hasOwnMounts } = facts;
   const rootDir = flags['root-dir'];
   if (hasOwnMounts)
-    LabVolumes.forgetDevices().catch((err: unknown) => log.warn('devices not let go', { err }));
+    LabVolumes.forgetDevices().catch((err: unknown) => log.warn('failed to detach loop devices', { err }));
   const fields = (pod: PodObject) =>
     fieldContext(
       facts,

@@ -128,7 +128,7 @@ function downwardFiles(
         : resourceFieldRef !== undefined && container !== undefined
           ? resourceFieldValue(resourceFieldRef, container, fields)
           : undefined;
-    if (text === undefined) throw new VolumeError(`downward API item ${path} names no field`);
+    if (text === undefined) throw new VolumeError(`downward API item ${path} does not specify a field`);
     files.set(path, { content: Buffer.from(text), mode });
   }
   return files;

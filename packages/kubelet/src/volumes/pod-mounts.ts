@@ -1,5 +1,7 @@
+import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { runCommand } from '../network/commands.ts';
 
 /**
@@ -44,4 +46,18 @@ export async function isMounted(folder: string, type = ''): Promise<boolean> {
   const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
   // The kernel writes a space in a path as \040.
   return mounts.includes(` ${folder.replaceAll(' ', '\\040')} ${type}`);
+}
+
+const run = promisify(execFile);
+
+/** Mounts a tmpfs, whose files are never written to disk. */
+export async function mountMemory(folder: string, sizeBytes?: number): Promise<void> {
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  if (await isMounted(folder, 'tmpfs')) return;
+  const size = sizeBytes === undefined ? [] : ['-o', `size=${sizeBytes}`];
+  await run('mount', ['-t', 'tmpfs', ...size, 'tmpfs', folder]);
+}
+
+export async function unmount(folder: string): Promise<void> {
+  if (await isMounted(folder, 'tmpfs')) await run('umount', ['-l', folder]);
 }

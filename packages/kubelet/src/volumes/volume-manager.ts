@@ -17,7 +17,7 @@ import { bytesOf, podLimits } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
-import { untilItWorks } from '../loops.ts';
+import { onceWithRetry } from '../loops.ts';
 import type { DeviceMapping, Mount } from '../runtime/types.ts';
 import { unmappedIdProblem } from '../user-namespace.ts';
 import { writeAtomically } from './atomic-writer.ts';
@@ -28,12 +28,12 @@ import { contains, type HostPathGuard, setUpHostPath } from './host-path.ts';
 import { diskUsage } from './disk-usage.ts';
 import { type DriverVolumes, missingDriver } from './driver-volumes.ts';
 import { unpackImage } from './image-volume.ts';
-import { mountMemory, unmount } from './memory-folder.ts';
 import { LocalDevices } from './local-devices.ts';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
 import { ownersOf } from './ownership.ts';
 import { type PayloadSources, volumePayload } from './payloads.ts';
 import { cleanFolders, type LabVolumes } from './lab-volumes.ts';
+import { mountMemory, unmount } from './pod-mounts.ts';
 import { VolumeError } from './volume-error.ts';
 import { diskFigures, type VolumeUsage } from './volume-usage.ts';
 
@@ -160,7 +160,7 @@ export class VolumeManager {
   }
 
   /** Secrets and tokens of all pods are below one folder. */
-  readonly #prepareSecrets = untilItWorks(async () => {
+  readonly #prepareSecrets = onceWithRetry(async () => {
     if (this.#options.hasOwnMounts === true) await mountMemory(this.#secretFolder());
     else await mkdir(this.#secretFolder(), { recursive: true, mode: 0o700 });
   });
@@ -191,7 +191,8 @@ export class VolumeManager {
     const mounts: Mount[] = [];
     for (const mount of container.volumeMounts ?? []) {
       const base = paths.get(mount.name);
-      if (base === undefined) throw new VolumeError(`volumeMount "${mount.name}" names no volume of the pod`);
+      if (base === undefined)
+        throw new VolumeError(`volumeMount "${mount.name}" does not match any volume of the pod`);
       const subPath = mount.subPathExpr === undefined ? mount.subPath : expandPath(mount.subPathExpr);
       const hostPath = await subPathIn(base, subPath ?? '');
       const isOwn = contains(this.#options.rootDir, hostPath);
@@ -214,7 +215,8 @@ export class VolumeManager {
   devices(pod: PodObject, container: ContainerSpec, paths: VolumePaths): DeviceMapping[] {
     return (container.volumeDevices ?? []).map(({ name, devicePath }) => {
       const hostPath = paths.get(name);
-      if (hostPath === undefined) throw new VolumeError(`volumeDevice "${name}" names no volume of the pod`);
+      if (hostPath === undefined)
+        throw new VolumeError(`volumeDevice "${name}" does not match any volume of the pod`);
       return { hostPath, containerPath: devicePath, permissions: isAlwaysReadOnly(pod, name) ? 'r' : 'rwm' };
     });
   }

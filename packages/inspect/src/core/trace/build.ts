@@ -110,7 +110,7 @@ function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Wr
     const seenMs = writes.seenMs(step, cause.revision);
     if (seenMs !== undefined) {
       const startMs = cause.verb === UNKNOWN ? seenMs : Math.min(endOf(cause), seenMs);
-      const text = 'gets it by its watch';
+      const text = 'receives it through its watch';
       add({
         id: `${parent} watch ${actor}`,
         parent,

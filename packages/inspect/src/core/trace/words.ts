@@ -62,7 +62,7 @@ export function writeWords(step: Step): Words {
 function actionOf({ verb, subresource, change }: Step): string {
   if (verb === 'create') return 'creates';
   if (verb === 'delete') return 'deletes';
-  if (change === 'mark') return 'begins to delete';
+  if (change === 'mark') return 'starts deleting';
   if (change === 'finalizers') return 'changes the finalizers of';
   if (subresource === 'status' || change === 'status') return 'writes the status of';
   if (subresource === 'binding') return 'binds';
@@ -90,9 +90,9 @@ function fileOf(step: Step): string {
 /** The text that precedes the detail, and the source file. */
 const WORK = new Map<string, readonly [string, keyof typeof STEP_FILES]>([
   ['choice', ['chooses', 'choice']],
-  ['sandbox', ['makes the sandbox', 'sandbox']],
+  ['sandbox', ['creates the sandbox', 'sandbox']],
   ['volumes', ['sets up the volumes', 'volumes']],
-  ['image', ['gets the image', 'image']],
+  ['image', ['fetches the image', 'image']],
   ['container', ['starts the container', 'container']],
   ['readiness', ['probes the readiness of', 'probe']],
   ['startup', ['probes the startup of', 'probe']],

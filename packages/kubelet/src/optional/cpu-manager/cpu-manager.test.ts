@@ -109,7 +109,7 @@ test('invalid flags are rejected', async () => {
       /Alpha-level Options not enabled/,
       { 'cpu-manager-policy-options': ['distribute-cpus-across-cores=true'] },
     ],
-    [/does not have "align-by-socket"/, { 'cpu-manager-policy-options': ['align-by-socket=true'] }],
+    [/does not support "align-by-socket"/, { 'cpu-manager-policy-options': ['align-by-socket=true'] }],
     [/bad value for option "full-pcpus-only"/, { 'cpu-manager-policy-options': ['full-pcpus-only=yes'] }],
     [/not a list of CPUs/, { 'reserved-cpus': 'all' }],
   ];

@@ -1,9 +1,9 @@
 /** Gives containers of Guaranteed pods exclusive CPUs, and keeps all other containers off those CPUs. */
 import { join } from 'node:path';
-import { podQosClass } from '@kubelab/api';
+import { cpuMillis, podQosClass } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { sorted } from '../../core/cpu-set.ts';
-import type { PodContainer, PodObject } from '../../core/types.ts';
+import { type ContainerSpec, type PodContainer, podContainers, type PodObject } from '../../core/types.ts';
 import { every } from '../../loops.ts';
 import type { NodeFacts } from '../../node/node-facts.ts';
 import type { PodWorkers } from '../../pods/pod-workers.ts';
@@ -17,7 +17,6 @@ import {
   type CpuRequest,
   SmtAlignmentError,
 } from './core/cpu-assignments.ts';
-import { exclusiveCpus, exclusivePodCpus, runsOnce } from './core/cpu-requests.ts';
 import { reservedCpus, staticPolicyOptions } from './settings.ts';
 
 interface CpuManagerDeps
@@ -109,7 +108,7 @@ function cpuManager(
         applied.set(id, cpuset);
       } catch (error) {
         if (error instanceof RuntimeError && error.reason === 'not-found') continue;
-        log.warn('a container is not on its CPUs', {
+        log.warn('failed to set the CPUs of a container', {
           pod: pod.name,
           container: name,
           err: errorMessage(error),
@@ -122,4 +121,28 @@ function cpuManager(
 function cpuRequest(pod: PodObject, { spec }: PodContainer): CpuRequest {
   const count = exclusiveCpus(pod, spec);
   return { podUid: pod.metadata.uid, container: spec.name, count, runsOnce: runsOnce(pod) };
+}
+
+/** The number of exclusive CPUs for a container: its request if the pod is Guaranteed and the request is an integer, otherwise 0. */
+function exclusiveCpus(pod: PodObject, { resources }: ContainerSpec): number {
+  if (podQosClass(pod) !== 'Guaranteed') return 0;
+  const millis = cpuMillis(resources?.requests?.['cpu'] ?? resources?.limits?.['cpu'] ?? 0);
+  return millis % 1000 === 0 ? millis / 1000 : 0;
+}
+
+/** The maximum number of exclusive CPUs that the pod uses at any time. */
+function exclusivePodCpus(pod: PodObject): number {
+  let [sidecars, most] = [0, 0];
+  for (const { spec, kind } of podContainers(pod)) {
+    if (kind === 'ephemeral') continue;
+    const own = exclusiveCpus(pod, spec);
+    most = Math.max(most, sidecars + own);
+    if (kind !== 'init') sidecars += own;
+  }
+  return most;
+}
+
+/** Init containers exit before the others start, so their CPUs and memory can be reused. */
+function runsOnce(pod: PodObject): ReadonlySet<string> {
+  return new Set(podContainers(pod).flatMap(({ spec, kind }) => (kind === 'init' ? [spec.name] : [])));
 }

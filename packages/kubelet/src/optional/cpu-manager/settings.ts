@@ -37,7 +37,7 @@ function cpuPolicyOptions(pairs: readonly string[], features: FeatureGates): Cpu
   for (const pair of pairs) {
     const [name = '', value] = pair.split('=', 2);
     if (MISSING_OPTIONS.has(name))
-      throw new Error(`--cpu-manager-policy-options: this kubelet does not have "${name}"`);
+      throw new Error(`--cpu-manager-policy-options: this kubelet does not support "${name}"`);
     const key = Object.hasOwn(OPTIONS, name) ? OPTIONS[name as keyof typeof OPTIONS] : undefined;
     if (key === undefined) throw new UsageError(`unknown CPU Manager Policy option: "${name}"`);
     if (ALPHA_OPTIONS.has(name) && !features.enabled('CPUManagerPolicyAlphaOptions'))
@@ -65,7 +65,7 @@ export function reservedCpus(
   const reserved = facts.reservedCpus ?? takeCpus(topology, all, count);
   if (!reserved.isSubsetOf(all))
     throw new Error(
-      `--reserved-cpus: the node has the CPUs ${formatCpuSet(all)}, and not all of ${formatCpuSet(reserved)}`,
+      `--reserved-cpus: ${formatCpuSet(reserved)} is not a subset of the node's CPUs ${formatCpuSet(all)}`,
     );
   return reserved;
 }

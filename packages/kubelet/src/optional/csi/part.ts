@@ -38,7 +38,7 @@ export function createPart(context: PartContext): OptionalPart {
     } catch (err) {
       // This is retried at the next change to the Node, which includes its own heartbeats.
       ownerOfCsiNode = undefined;
-      log.warn('CSINode not written', { err });
+      log.warn('failed to update the CSINode', { err });
     }
   }
 

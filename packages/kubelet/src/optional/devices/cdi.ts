@@ -1,6 +1,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readConfigFile } from '@kubelab/client';
+import type { Mount } from '../../runtime/types.ts';
+import type { Grant } from '../part.ts';
 import type { DeviceGrant } from './messages.ts';
 
 /** The folders with CDI specs. Later folders take precedence. */
@@ -56,7 +58,7 @@ function grantOf(
   name: string,
   { env = [], deviceNodes = [], mounts = [], hooks = [] }: ContainerEdits,
 ): DeviceGrant {
-  if (hooks.length > 0) throw new Error(`CDI device ${name} asks for hooks, which are not run here`);
+  if (hooks.length > 0) throw new Error(`CDI device ${name} requires hooks, which are not supported`);
   return {
     envs: Object.fromEntries(
       env.map((text) => [text.split('=', 1)[0] ?? '', text.slice(text.indexOf('=') + 1)]),
@@ -76,4 +78,22 @@ async function specsIn(folder: string): Promise<CdiSpec[]> {
   const names = await readdir(folder).catch(() => []); // most nodes have no such folder
   const files = names.filter((name) => /\.(json|yaml)$/.test(name)).toSorted();
   return Promise.all(files.map(async (name) => (await readConfigFile(join(folder, name))) as CdiSpec));
+}
+
+/** Converts the devices and options that plugins have granted a container to options of the runtime. */
+export async function grantedOptions(
+  granted: readonly DeviceGrant[],
+): Promise<Required<Omit<Grant, 'cpuset'>>> {
+  const cdiNames = granted.flatMap(({ cdiDevices }) => cdiDevices.map(({ name }) => name));
+  const grants = [...granted, ...(await cdiEdits([...new Set(cdiNames)]))];
+  return {
+    env: grants.flatMap(({ envs }) => Object.entries(envs)),
+    mounts: grants.flatMap(({ mounts }) =>
+      mounts.map(({ hostPath, containerPath, readOnly }): Mount => {
+        return { hostPath, containerPath, readOnly, propagation: 'private' };
+      }),
+    ),
+    devices: grants.flatMap(({ devices }) => devices),
+    annotations: Object.assign({}, ...grants.map(({ annotations }) => annotations)) as Record<string, string>,
+  };
 }

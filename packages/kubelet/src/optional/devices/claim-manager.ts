@@ -55,7 +55,7 @@ export class ClaimManager {
 
   /** The devices that the container gets for the claims that it names. */
   async grants(pod: PodObject, container: ContainerSpec): Promise<readonly DeviceGrant[]> {
-    const wanted = [...wishesOf(pod, container), ...extendedWishesOf(pod, container)];
+    const wanted = [...claimUsesOf(pod, container), ...extendedClaimUses(pod, container)];
     if (wanted.length === 0) return [];
     await this.#load();
     const ids = wanted.flatMap((wish) =>
@@ -67,7 +67,7 @@ export class ClaimManager {
   /** The claims of a container and their devices, as the pod resources API shows them. */
   async resourcesOf(pod: PodObject, container: ContainerSpec): Promise<readonly object[]> {
     await this.#load();
-    return [...wishesOf(pod, container), ...extendedWishesOf(pod, container)].map((wish) => ({
+    return [...claimUsesOf(pod, container), ...extendedClaimUses(pod, container)].map((wish) => ({
       claimName: wish.claim,
       claimNamespace: pod.metadata.namespace,
       claimResources: this.#devicesFor(pod, wish).map(({ driver, device }) => ({
@@ -81,7 +81,7 @@ export class ClaimManager {
 
   /** Only covers claims that were prepared or loaded since this kubelet started. */
   healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[] {
-    return wishesOf(pod, container).flatMap((wish) => {
+    return claimUsesOf(pod, container).flatMap((wish) => {
       const resources = this.#devicesFor(pod, wish).map(({ driver, device }) => {
         const { cdiDeviceIds, poolName = '', deviceName = '' } = device;
         const health = this.#options.driver(driver)?.health(poolName, deviceName) ?? { health: 'Unknown' };
@@ -91,7 +91,7 @@ export class ClaimManager {
     });
   }
 
-  #devicesFor(pod: PodObject, { claim: name, request }: Wish) {
+  #devicesFor(pod: PodObject, { claim: name, request }: ClaimUse) {
     return [...(this.#state?.values() ?? [])]
       .filter((claim) => claim.name === name && claim.podUids.includes(pod.metadata.uid))
       .flatMap(({ drivers }) => Object.entries(drivers))
@@ -193,14 +193,14 @@ function isFor(requestNames: readonly string[], request: string): boolean {
 }
 
 /** The part of a ResourceClaim that a container uses. */
-interface Wish {
+interface ClaimUse {
   readonly label: string;
   readonly claim: string;
   /** Empty for all requests. */
   readonly request: string;
 }
 
-function wishesOf(pod: PodObject, { resources }: ContainerSpec): readonly Wish[] {
+function claimUsesOf(pod: PodObject, { resources }: ContainerSpec): readonly ClaimUse[] {
   const names = claimNames(pod);
   return (resources?.claims ?? []).flatMap(({ name, request = '' }) => {
     const claim = names.get(name);
@@ -210,7 +210,7 @@ function wishesOf(pod: PodObject, { resources }: ContainerSpec): readonly Wish[]
 }
 
 /** For extended resources such as `example.com/gpu`, for which the scheduler has created a claim. */
-function extendedWishesOf({ status }: PodObject, { name }: ContainerSpec): readonly Wish[] {
+function extendedClaimUses({ status }: PodObject, { name }: ContainerSpec): readonly ClaimUse[] {
   const { requestMappings = [], resourceClaimName = '' } = status?.extendedResourceClaimStatus ?? {};
   return requestMappings
     .filter(({ containerName }) => containerName === name)

@@ -221,6 +221,6 @@ devices:
     ]);
     assert.deepEqual(own?.mounts, [{ hostPath: '/lib/gpu', containerPath: '/gpu', readOnly: true }]);
     await assert.rejects(cdiEdits(['example.org/gpu=three'], [cdi]), /unresolvable CDI device/);
-    await assert.rejects(cdiEdits(['example.org/gpu=hooked'], [cdi]), /asks for hooks/);
+    await assert.rejects(cdiEdits(['example.org/gpu=hooked'], [cdi]), /requires hooks/);
   });
 });

@@ -5,7 +5,7 @@ import type { ResourceStatus } from '@kubelab/api';
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
 import { GrpcServer, RpcError, StatusCode } from '@kubelab/rpc';
 import { Semaphore } from '@kubelab/component-base/semaphore';
-import { chooseDevices, type DeviceWish, deviceWishes, freeDevices } from './core/choose-devices.ts';
+import { chooseDevices, type DeviceDemand, deviceDemands, freeDevices } from './core/choose-devices.ts';
 import { isExtendedResource } from '../../core/node-status.ts';
 import type { ContainerSpec, PodObject } from '../../core/types.ts';
 import { type Allocation, readCheckpoint, writeCheckpoint } from './checkpoint.ts';
@@ -73,7 +73,7 @@ export class DeviceManager {
       this.#allocations = allocations;
       for (const resource of Object.keys(registered)) this.#plugins.set(resource, undefined);
     } catch (error) {
-      log.warn('it is not known which pods have which devices', { err: errorMessage(error) });
+      log.warn('failed to read the device checkpoint', { err: errorMessage(error) });
     }
     // Plugins watch the folder, and register again when the kubelet creates a new socket.
     for (const entry of await readdir(folder, { withFileTypes: true }))
@@ -130,8 +130,8 @@ export class DeviceManager {
 
   /** Assigns the requested devices to each container of the pod. If that is impossible, throws and assigns none. */
   async allocate(pod: PodObject): Promise<void> {
-    const wishes = deviceWishes(pod, (resource) => this.#plugins.has(resource));
-    const isMissing = (wish: DeviceWish) => this.#find(pod.metadata.uid, wish) === undefined;
+    const wishes = deviceDemands(pod, (resource) => this.#plugins.has(resource));
+    const isMissing = (wish: DeviceDemand) => this.#find(pod.metadata.uid, wish) === undefined;
     if (!wishes.some(isMissing)) return;
     await this.#choosing.run(async () => {
       const before = this.#allocations.filter(
@@ -156,7 +156,7 @@ export class DeviceManager {
     return own.map(({ grant }) => grant);
   }
 
-  #find(podUid: string, { container, resource }: Pick<DeviceWish, 'container' | 'resource'>) {
+  #find(podUid: string, { container, resource }: Pick<DeviceDemand, 'container' | 'resource'>) {
     return this.#allocationsOf(podUid, container).find((entry) => entry.resource === resource);
   }
 
@@ -164,22 +164,22 @@ export class DeviceManager {
     return this.#allocations.filter((entry) => entry.podUid === podUid && entry.container === container);
   }
 
-  async #allocateOne(podUid: string, wish: DeviceWish, wishes: readonly DeviceWish[]): Promise<void> {
+  async #allocateOne(podUid: string, wish: DeviceDemand, wishes: readonly DeviceDemand[]): Promise<void> {
     const { resource, container, count } = wish;
     const plugin = this.#plugins.get(resource);
-    const devicesOf = (isPassedOn: boolean) =>
+    const devicesOf = (isReusable: boolean) =>
       wishes
-        .filter((other) => other.resource === resource && other.isPassedOn === isPassedOn)
+        .filter((other) => other.resource === resource && other.isReusable === isReusable)
         .flatMap((other) => this.#find(podUid, other)?.deviceIds ?? []);
     const kept = new Set(devicesOf(false));
-    const passedOn = new Set(devicesOf(true).filter((id) => !kept.has(id)));
+    const reusable = new Set(devicesOf(true).filter((id) => !kept.has(id)));
     const taken = new Set(
       this.#allocations.flatMap((entry) => (entry.resource === resource ? entry.deviceIds : [])),
     );
-    const choice = { count, healthy: plugin?.healthy ?? new Set<string>(), taken, passedOn };
+    const choice = { count, healthy: plugin?.healthy ?? new Set<string>(), taken, reusable };
     const first = chooseDevices(resource, choice); // DEV-1
     if (plugin === undefined) return;
-    const reused = first.filter((id) => passedOn.has(id));
+    const reused = first.filter((id) => reusable.has(id));
     const preferred = await this.#preferred(plugin, freeDevices(choice), reused, count);
     const deviceIds = preferred ?? first;
     const grant = await plugin.allocate(deviceIds);
@@ -201,7 +201,9 @@ export class DeviceManager {
         [...preferred].every((id) => free.includes(id) || reused.includes(id));
       return isPossible ? [...preferred] : undefined;
     } catch (error) {
-      this.#options.log.warn('a device plugin has no preference', { err: errorMessage(error) });
+      this.#options.log.warn('failed to get the preferred allocation of a device plugin', {
+        err: errorMessage(error),
+      });
       return undefined;
     }
   }
@@ -209,7 +211,7 @@ export class DeviceManager {
   #register({ version, endpoint, resourceName, options }: RegisterRequest): object {
     const { log, folder } = this.#options;
     const refuse = (message: string) => {
-      log.warn('a device plugin was not registered', { resource: resourceName, err: message });
+      log.warn('failed to register a device plugin', { resource: resourceName, err: message });
       return new RpcError(StatusCode.INVALID_ARGUMENT, message);
     };
     if (version !== API_VERSION)
@@ -231,14 +233,14 @@ export class DeviceManager {
     this.#plugins.set(resourceName, plugin);
     this.#absences.get(resourceName)?.cancel();
     previous?.close();
-    log.info('a device plugin is registered', { resource: resourceName });
+    log.info('device plugin registered', { resource: resourceName });
     return {};
   }
 
   #left(resource: string, plugin: DevicePlugin): void {
     if (this.#plugins.get(resource) !== plugin) return; // the plugin has registered again
     const { clock, log } = this.#options;
-    log.info('a device plugin has left', { resource });
+    log.info('device plugin disconnected', { resource });
     const forget = () => {
       if (this.#plugins.get(resource) !== plugin) return;
       this.#plugins.set(resource, undefined);
@@ -251,7 +253,7 @@ export class DeviceManager {
   #changed(): void {
     this.#options.onDevices();
     this.#save().catch((error: unknown) => {
-      this.#options.log.warn('devices not written down', { err: errorMessage(error) });
+      this.#options.log.warn('failed to write the device checkpoint', { err: errorMessage(error) });
     });
   }
 

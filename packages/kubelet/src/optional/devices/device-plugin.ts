@@ -87,7 +87,8 @@ export class DevicePlugin {
 
   async allocate(devicesIds: readonly string[]): Promise<DeviceGrant> {
     const grant = await this.#ask<DeviceGrant>('Allocate', { devicesIds });
-    if (grant === undefined) throw new Error(`the plugin of ${this.#options.resource} has granted nothing`);
+    if (grant === undefined)
+      throw new Error(`the plugin of ${this.#options.resource} returned an empty allocation`);
     return grant;
   }
 

@@ -10,8 +10,8 @@ import { eventually } from '@kubelab/component-base/testing';
 import type { PodObject } from '../../core/types.ts';
 import { NODE_NAME, startTestKubelet, type TestKubelet, testPod } from '../../testing/test-kubelet.ts';
 import { Channel } from '@kubelab/rpc/client';
+import { grantedOptions } from './cdi.ts';
 import { DeviceManager } from './device-manager.ts';
-import { grantedOptions } from './granted-options.ts';
 import { podResourcesService } from './pod-resources.ts';
 import { type DonglePlugin, startDonglePlugin } from './testing/dongle-plugin.ts';
 

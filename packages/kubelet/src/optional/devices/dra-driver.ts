@@ -67,7 +67,7 @@ export function connectDraDriver(
       { timeoutMs: ANSWER_MS },
     );
     const answer = claims[claim.uid];
-    if (answer === undefined) throw new Error(`${name} has not answered for claim ${claim.name}`);
+    if (answer === undefined) throw new Error(`${name} returned no result for claim ${claim.name}`);
     if (answer.error !== '') throw new Error(`${name}: claim ${claim.name}: ${answer.error}`);
     return answer.devices ?? [];
   };

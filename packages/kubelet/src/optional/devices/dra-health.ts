@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Timer } from '@kubelab/component-base';
+import { TIMER_MS_MAX } from '@kubelab/component-base';
 import { loadProto } from '@kubelab/rpc';
 import type { Channel } from '@kubelab/rpc/client';
 
@@ -12,9 +13,7 @@ export interface DeviceHealth {
 
 export const HEALTH_SERVICE = 'v1alpha1.DRAResourceHealth';
 /** A device's health becomes unknown after this long without a report, unless the driver specifies another timeout. */
-const NEWS_MS = 30_000;
-/** The longest delay of a timer. */
-const NEWS_MS_MAX = 2 ** 31 - 1;
+const HEALTH_TIMEOUT_MS = 30_000;
 const RETRY_MS = 5_000;
 const MESSAGE_BYTES_MAX = 1024;
 
@@ -72,7 +71,7 @@ export class DraHealth {
       if (this.#isClosed) return;
       const nowMs = this.#options.clock.monotonic();
       const reports = devices.map(({ device, health, message, healthCheckTimeoutSeconds: seconds = 0 }) => {
-        const forMs = seconds > 0 ? Math.min(Number(seconds) * 1000, NEWS_MS_MAX) : NEWS_MS;
+        const forMs = seconds > 0 ? Math.min(Number(seconds) * 1000, TIMER_MS_MAX) : HEALTH_TIMEOUT_MS;
         const status = {
           health: HEALTH[health] ?? 'Unknown',
           ...(message && { message: truncate(message) }),

@@ -5,13 +5,14 @@
  * Its other parts are `optional/devices/` in `apiserver`, `scheduler` and `controller-manager`; its kinds are in `api/src/kinds/resource/`.
  */
 import { join } from 'node:path';
+import type { PodStatus, ResourceStatus } from '@kubelab/api';
+import type { ContainerSpec, PodObject } from '../../core/types.ts';
 import { PluginSet } from '../../plugins/plugin-set.ts';
 import { allocationRefusal, type OptionalPart, type PartContext } from '../part.ts';
+import { grantedOptions } from './cdi.ts';
 import { ClaimManager } from './claim-manager.ts';
-import { withDeviceHealth } from './device-health.ts';
 import { DeviceManager } from './device-manager.ts';
 import { connectDraDriver, type DraDriver } from './dra-driver.ts';
-import { grantedOptions } from './granted-options.ts';
 import { servePodResources } from './pod-resources.ts';
 import { deleteStaleSlices } from './stale-slices.ts';
 
@@ -54,7 +55,7 @@ export function createPart(context: PartContext): OptionalPart {
         pods: () => workers.admitted(),
       };
       await servePodResources(shown, signal).catch((err: unknown) =>
-        log.warn('the pod resources API is not served', { err }),
+        log.warn('failed to serve the pod resources API', { err }),
       );
     },
     run: (signal) => deleteStaleSlices(context, () => drivers.list(), registered, signal),
@@ -71,4 +72,22 @@ export function createPart(context: PartContext): OptionalPart {
     release: (podUid) => claims.release(podUid),
     podUids: () => claims.podUids(),
   };
+}
+
+/** Where the devices of containers come from: device plugins, or drivers of dynamic resources. */
+interface DeviceSource {
+  healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[];
+}
+
+/** The status with the health of the devices that the pod's containers have. */
+function withDeviceHealth(status: PodStatus, pod: PodObject, sources: readonly DeviceSource[]): PodStatus {
+  const healthOf = (name: string) => {
+    const spec = pod.spec.containers.find((container) => container.name === name);
+    return spec === undefined ? [] : sources.flatMap((source) => source.healthOf(pod, spec));
+  };
+  const containerStatuses = status.containerStatuses?.map((one) => {
+    const allocatedResourcesStatus = healthOf(one.name);
+    return allocatedResourcesStatus.length === 0 ? one : { ...one, allocatedResourcesStatus };
+  });
+  return containerStatuses === undefined ? status : { ...status, containerStatuses };
 }

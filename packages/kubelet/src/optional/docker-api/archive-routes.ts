@@ -49,7 +49,7 @@ export const archiveRoutes: readonly Route[] = [
       const ended = new Promise<number | null>((resolve) => tar.once('close', resolve));
       // If tar exits early, its own message explains why.
       await pipeline(exchange.request, tar.stdin).catch(() => undefined);
-      if ((await ended) !== 0) throw new HttpError(500, problem.trim() || 'the files were not written');
+      if ((await ended) !== 0) throw new HttpError(500, problem.trim() || 'failed to extract the archive');
       exchange.reply(200);
     }),
   },
@@ -97,7 +97,7 @@ export async function resolveWithin(root: string, path: string): Promise<string>
       place = next;
       continue;
     }
-    if (++links > LINKS_MAX) throw new HttpError(400, `${path} has too many links`);
+    if (++links > LINKS_MAX) throw new HttpError(400, `${path} has too many levels of symbolic links`);
     const target = await readlink(join(root, next));
     rest.unshift(...target.split('/'));
     if (target.startsWith('/')) place = '/';

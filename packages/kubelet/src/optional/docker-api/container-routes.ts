@@ -1,10 +1,10 @@
+import { constants } from 'node:os';
 import { HttpError } from '../../http-error.ts';
 import type { Container } from './container.ts';
 import { CONTAINER_FILTERS, inspectedContainer, isWanted, listedContainer } from './container-views.ts';
 import { parseFilters } from './filters.ts';
 import type { NodeEngine } from './node-engine.ts';
 import type { Exchange, Route } from './server.ts';
-import { signalNumber } from './signals.ts';
 
 /** Docker's default timeout between the stop signal and SIGKILL. */
 const STOP_SECONDS = 10;
@@ -131,7 +131,7 @@ async function restart({ engine, parts, query, signal, reply }: Exchange): Promi
   }
   throw new HttpError(
     409,
-    `${container.name} has ended, and its kubelet has not started it again: the pod's restartPolicy or back-off decides about that`,
+    `${container.name} has exited, but the kubelet has not restarted it because of the pod's restartPolicy or back-off`,
   );
 }
 
@@ -142,4 +142,12 @@ function placeOf({ name }: Container): {
 } {
   const parts = name.split('_');
   return { pod: parts[4], place: parts[1] };
+}
+
+/** The number of a signal that is given as `HUP`, `SIGHUP` or `1`. */
+export function signalNumber(text: string): number {
+  const name = `SIG${text.toUpperCase().replace(/^SIG/, '')}`;
+  const number = /^\d+$/.test(text) ? Number(text) : constants.signals[name as NodeJS.Signals];
+  if (number === undefined || number < 1 || number > 64) throw new HttpError(400, `Invalid signal: ${text}`);
+  return number;
 }

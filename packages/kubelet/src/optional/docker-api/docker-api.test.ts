@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, suite, test } from 'node:test';
 import { demuxer } from '../../runtime/docker/demux.ts';
 import { resolveWithin } from './archive-routes.ts';
+import { signalNumber } from './container-routes.ts';
 import { containerOf } from './container.ts';
 import {
   durationWords,
@@ -19,7 +20,6 @@ import { parseFilters } from './filters.ts';
 import { isWantedImage, type NodeImage } from './image.ts';
 import { muxed } from './mux.ts';
 import { fullName, shortName } from './names.ts';
-import { signalNumber } from './signals.ts';
 import { processTable } from './usage-routes.ts';
 import { userOf } from './user.ts';
 
@@ -203,7 +203,7 @@ suite('the Docker API for containerd', () => {
     test("symlinks are resolved inside the container's root", async () => {
       assert.equal(await resolveWithin(root, '/var/run/app/pid'), join(root, 'run/app/pid'));
       assert.equal(await resolveWithin(root, '/var/up/run'), join(root, 'run'));
-      await assert.rejects(resolveWithin(root, '/loop'), /too many links/);
+      await assert.rejects(resolveWithin(root, '/loop'), /too many levels of symbolic links/);
       await assert.rejects(resolveWithin(root, '/none'), /Could not find the file/);
     });
   });

@@ -7,10 +7,10 @@ export type Filters = Readonly<Record<string, readonly string[]>>;
 /** Parses `{"name":{"web":true}}`, or older clients' `{"name":["web"]}`. */
 export function parseFilters(text: string | null, known: readonly string[]): Filters {
   const given = attempt<unknown>(() => JSON.parse(text === null || text === '' ? '{}' : text));
-  if (given === undefined) throw new HttpError(400, 'invalid filters: this is no JSON');
+  if (given === undefined) throw new HttpError(400, 'invalid filters: not valid JSON');
   const filters = Object.entries(given as Record<string, object>).map(([name, values]) => {
     if (!known.includes(name))
-      throw new HttpError(400, `invalid filter '${name}': known here are ${known.join(', ')}`);
+      throw new HttpError(400, `invalid filter '${name}': supported filters are ${known.join(', ')}`);
     return [name, Array.isArray(values) ? values.map(String) : Object.keys(values)] as const;
   });
   return Object.fromEntries(filters);

@@ -86,7 +86,7 @@ function tagged(name: string, tag: string | null): string {
 function nameOf(image: NodeImage): string {
   const name = image.names[0] ?? image.digests[0];
   if (name === undefined)
-    throw new HttpError(409, `${image.id} has no name, by which containerd would find it`);
+    throw new HttpError(409, `${image.id} has no name, which containerd needs to find it`);
   return name;
 }
 
@@ -109,7 +109,7 @@ async function pull({ engine, query, request, stream }: Exchange): Promise<void>
   if (from === null || from === '')
     throw new HttpError(
       501,
-      'containerd imports images only: "docker load" takes an archive of "docker save"',
+      'containerd can only import images: use "docker load" with an archive from "docker save"',
     );
   const name = tagged(from, query.get('tag'));
   await progress(stream('application/json'), async (tell) => {
@@ -137,7 +137,7 @@ async function save({ engine, stream }: Exchange, wanted: readonly string[]): Pr
       return image.names.includes(fullName(name)) ? fullName(name) : nameOf(image);
     }),
   );
-  if (names.length === 0) throw new HttpError(400, 'no image is named');
+  if (names.length === 0) throw new HttpError(400, 'no image was specified');
   await engine.ctr.save(names, () => stream('application/x-tar'));
 }
 

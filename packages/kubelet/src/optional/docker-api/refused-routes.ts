@@ -2,18 +2,18 @@
 import { HttpError } from '../../http-error.ts';
 import type { Route } from './server.ts';
 
-const DOCKER_LAB = 'a lab made by "kubelab up --runtime docker" has Docker on its nodes';
-const ON_MACHINE = 'build it with the machine\'s own engine, and "kubelab load" takes it to all nodes';
-const NETWORKS = 'pods\' networks are the cluster\'s: "kubelab shell <node> -- ip address" shows them';
+const DOCKER_LAB = 'use "kubelab up --runtime docker" for nodes that run Docker';
+const ON_MACHINE = 'build it on the host, and copy it to the nodes with "kubelab load"';
+const NETWORKS = 'the cluster manages pod networks: "kubelab shell <node> -- ip address" shows them';
 
 const REFUSED: readonly (readonly [string, string])[] = [
   [
     'POST /containers/create',
-    `containers of this node are made by its kubelet: use "kubectl run"; or ${DOCKER_LAB}`,
+    `the kubelet creates the containers on this node: use "kubectl run", or ${DOCKER_LAB}`,
   ],
   [
     'POST /containers/{id}/start',
-    'containerd starts a container only once: its kubelet starts the next one, or "kubectl replace --force" the pod',
+    'containerd starts a container only once: wait for the kubelet to replace it, or recreate the pod with "kubectl replace --force"',
   ],
   [
     'POST /containers/{id}/pause',
@@ -21,7 +21,7 @@ const REFUSED: readonly (readonly [string, string])[] = [
   ],
   [
     'POST /containers/{id}/unpause',
-    'containers of this node cannot be paused; "kubelab resume" lets a paused node go on',
+    'containers of this node cannot be paused; "kubelab resume" resumes a paused node',
   ],
   [
     'POST /containers/{id}/update',
@@ -29,23 +29,26 @@ const REFUSED: readonly (readonly [string, string])[] = [
   ],
   [
     'POST /containers/{id}/rename',
-    'the kubelet knows its containers by their names, so they stay as they are',
+    'containers cannot be renamed, because the kubelet identifies them by name',
   ],
-  ['GET /containers/{id}/changes', `containerd does not tell what a container has changed; ${DOCKER_LAB}`],
-  ['POST /commit', `containerd makes no images: ${ON_MACHINE}`],
-  ['POST /build', `containerd builds no images: ${ON_MACHINE}`],
-  ['POST /session', `containerd builds no images: ${ON_MACHINE}`],
-  ['POST /grpc', `containerd builds no images: ${ON_MACHINE}`],
-  ['POST /build/prune', 'containerd builds no images, so there is no cache of builds'],
-  ['GET /images/search', "containerd does not search registries; use the client of the machine's own engine"],
+  [
+    'GET /containers/{id}/changes',
+    `containerd does not report changes to a container's files; ${DOCKER_LAB}`,
+  ],
+  ['POST /commit', `containerd cannot create images: ${ON_MACHINE}`],
+  ['POST /build', `containerd cannot build images: ${ON_MACHINE}`],
+  ['POST /session', `containerd cannot build images: ${ON_MACHINE}`],
+  ['POST /grpc', `containerd cannot build images: ${ON_MACHINE}`],
+  ['POST /build/prune', 'containerd cannot build images, so there is no build cache'],
+  ['GET /images/search', 'containerd does not search registries; use Docker on the host'],
   [
     'POST /auth',
-    'containerd keeps no logins: use "kubectl create secret docker-registry" and imagePullSecrets',
+    'containerd does not store credentials: use "kubectl create secret docker-registry" and imagePullSecrets',
   ],
   ['GET /networks', NETWORKS],
   ['POST /networks/create', NETWORKS],
   ['POST /networks/prune', NETWORKS],
-  ['POST /volumes/create', "volumes of this node are the kubelet's: use a PersistentVolumeClaim"],
+  ['POST /volumes/create', 'the kubelet manages the volumes on this node: use a PersistentVolumeClaim'],
 ];
 
 /** `docker inspect` tries every kind of object in turn, and continues after "not found". */
@@ -61,7 +64,7 @@ export const refusedRoutes: readonly Route[] = [
   ...ABSENT.map((kind) => ({
     on: `GET /${kind}/{name}`,
     handle: () => {
-      throw new HttpError(404, `a node with containerd has no ${kind} of Docker`);
+      throw new HttpError(404, `a node with containerd has no Docker ${kind}`);
     },
   })),
 ];

@@ -102,8 +102,7 @@ function bodies(request: IncomingMessage, response: ServerResponse, upgrade: Upg
       return response;
     },
     hijack: (type: string) => {
-      if (upgrade === undefined)
-        throw new HttpError(400, 'the client has to ask for an upgrade of the connection');
+      if (upgrade === undefined) throw new HttpError(400, 'the client must request a connection upgrade');
       const { socket } = upgrade;
       response.detachSocket(socket);
       socket.write(

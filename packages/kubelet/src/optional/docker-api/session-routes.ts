@@ -59,7 +59,7 @@ export function sessionRoutes(): readonly Route[] {
         if (request.Privileged === true)
           throw new HttpError(
             501,
-            'containerd runs a command with the rights of its container: "kubectl debug --profile=sysadmin" gives more',
+            'containerd runs a command with the privileges of its container: use "kubectl debug --profile=sysadmin" for more',
           );
         const id = `${container.id.slice(0, 32)}${String(sessions.size).padStart(32, '0')}`;
         sessions.set(id, { container, request, exitCode: undefined, size: undefined, onResize: undefined });
@@ -154,7 +154,7 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
 async function processOf(container: Container, request: Partial<ExecRequest>): Promise<ProcessSpec> {
   const own = container.spec.process;
   if (own === undefined)
-    throw new HttpError(409, `containerd does not tell how ${container.name} was started`);
+    throw new HttpError(409, `containerd does not report how ${container.name} was started`);
   const { User = '', WorkingDir = '', Env, Cmd, Tty = false } = request;
   const file = (name: string) => readFile(`/proc/${container.pid}/root/etc/${name}`, 'utf8').catch(() => '');
   const user = User === '' ? own.user : userOf(User, await file('passwd'), await file('group'));

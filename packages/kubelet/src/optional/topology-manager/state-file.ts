@@ -9,8 +9,6 @@ interface PolicyState {
 export class StateFile<State extends PolicyState> {
   readonly #path: string;
   readonly #manager: string;
-  /** Serializes the writes. */
-  #saved: Promise<void> = Promise.resolve();
 
   constructor(path: string, manager: 'CPU manager' | 'memory manager') {
     this.#path = path;
@@ -37,8 +35,6 @@ export class StateFile<State extends PolicyState> {
   }
 
   save(state: State): Promise<void> {
-    const write = () => replaceFile(this.#path, JSON.stringify(state));
-    this.#saved = this.#saved.then(write, write);
-    return this.#saved;
+    return replaceFile(this.#path, JSON.stringify(state));
   }
 }

@@ -17,7 +17,7 @@ import { Inventory, SCHEME } from './inventory.ts';
 import { readLog } from './log-file.ts';
 import { CONTAINER_STATE, type Int64, type PodSandboxStatus, SANDBOX_READY } from './messages.ts';
 import { hasTerminal, sandboxRecord } from './records.ts';
-import { converse } from './streams.ts';
+import { pipeSession } from './streams.ts';
 
 export interface CriRuntimeOptions {
   /** `unix:///run/containerd/containerd.sock`. */
@@ -215,7 +215,7 @@ function streamCalls({ client, inventory }: Context, ctr: Ctr) {
         stderr: false,
       };
       const { url } = await client.call<{ url: string }>('Exec', request);
-      return converse(url, io, tty);
+      return pipeSession(url, io, tty);
     },
     async attach(id, io) {
       const tty = hasTerminal(await client.containerStatus(id));
@@ -226,7 +226,7 @@ function streamCalls({ client, inventory }: Context, ctr: Ctr) {
         stdout: io.stdout !== undefined,
         stderr: io.stderr !== undefined && !tty,
       });
-      await converse(url, io, tty);
+      await pipeSession(url, io, tty);
     },
     async logs(id, logOptions, out, signal) {
       const path = await inventory.logPathOf(id);

@@ -63,7 +63,8 @@ export class Ctr {
     const sent = input === undefined ? child.stdin.end() : pipeline(input, child.stdin);
     const [code, written] = await Promise.allSettled([ended, sent]);
     if (code.status === 'rejected') throw code.reason;
-    if (code.value !== 0) throw new RuntimeError('refused', problem.trim() || `ctr ended with ${code.value}`);
+    if (code.value !== 0)
+      throw new RuntimeError('refused', problem.trim() || `ctr exited with ${code.value}`);
     if (written.status === 'rejected') throw written.reason;
     return output;
   }

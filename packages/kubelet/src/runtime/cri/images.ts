@@ -1,5 +1,5 @@
 import type { Clock } from '@kubelab/component-base';
-import { untilItWorks } from '../../loops.ts';
+import { onceWithRetry } from '../../loops.ts';
 import { digestName } from '../by-digest.ts';
 import { PAUSE_IMAGE, pauseArchive } from '../pause-archive.ts';
 import type { Runtime } from '../types.ts';
@@ -67,7 +67,7 @@ export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages 
       return imageFilesystems[0]?.fsId?.mountpoint;
     },
 
-    ensurePauseImage: untilItWorks(loadPauseImage),
+    ensurePauseImage: onceWithRetry(loadPauseImage),
   };
   return images;
 

@@ -6,7 +6,7 @@ import { CHANNEL_PROTOCOL_V4, SpdyConnection } from '@kubelab/streams';
 import { RuntimeError, type StreamIo } from '../types.ts';
 
 /** Connects a session with the runtime's streams; resolves with the exit code. */
-export async function converse(url: string, io: StreamIo, tty: boolean): Promise<number> {
+export async function pipeSession(url: string, io: StreamIo, tty: boolean): Promise<number> {
   const { socket, head } = await upgrade(url);
   const connection = new SpdyConnection(socket, { role: 'client', head });
   const stop = () => connection.destroy();
@@ -55,7 +55,9 @@ function upgrade(url: string): Promise<{ readonly socket: Socket; readonly head:
     request.once('upgrade', (_response, socket: Socket, head) => resolve({ socket, head }));
     request.once('response', (response) => {
       response.resume();
-      reject(new RuntimeError('refused', `the runtime's streams answer ${response.statusCode}`));
+      reject(
+        new RuntimeError('refused', `the runtime's streaming server responded with ${response.statusCode}`),
+      );
     });
     request.end();
   });

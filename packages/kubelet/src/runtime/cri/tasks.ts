@@ -79,7 +79,7 @@ export class Tasks {
       });
       try {
         await this.#call('Start', place);
-        for (const { letGo } of outputs) letGo();
+        for (const { closeWriter } of outputs) closeWriter();
         if (io.signal.aborted) stop();
         io.signal.addEventListener('abort', stop, { once: true });
         if (input !== undefined && io.stdin !== undefined) {
@@ -102,8 +102,8 @@ export class Tasks {
     } finally {
       io.stdin?.unpipe();
       input?.destroy();
-      for (const { socket, letGo } of outputs) {
-        letGo();
+      for (const { socket, closeWriter } of outputs) {
+        closeWriter();
         socket.destroy();
       }
       await rm(pipes, { recursive: true, force: true });
@@ -114,7 +114,7 @@ export class Tasks {
 interface Output {
   readonly socket: Socket;
   /** Closes this process's write end, so that the pipe reaches EOF when the command exits. */
-  readonly letGo: () => void;
+  readonly closeWriter: () => void;
 }
 
 /** Opens a named pipe for reading. It would reach EOF immediately if no process had it open for writing. */
@@ -123,7 +123,7 @@ function outputOf(path: string): Output {
   let writer: number | undefined = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);
   return {
     socket: new Socket({ fd: reader, readable: true, writable: false }),
-    letGo() {
+    closeWriter() {
       if (writer !== undefined) closeSync(writer);
       writer = undefined;
     },

@@ -5,7 +5,7 @@ import type { IpFamily } from '@kubelab/component-base/ip';
 import { addressesOf as addressesOfSandbox } from '../../core/pod-status.ts';
 import { type HostsInput, hostsFile } from '../../core/hosts-file.ts';
 import { LABEL, podOf } from '../../core/names.ts';
-import { untilItWorks } from '../../loops.ts';
+import { onceWithRetry } from '../../loops.ts';
 import {
   type ContainerConfig,
   type ContainerRecord,
@@ -64,10 +64,10 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
   const ports = new PodPorts((id) => sandboxPlace(engine, id, families()), clock);
   /** The pids of containers whose counters were read, because asking the engine each time would take longer than reading them. */
   const pids = new Map<string, number>();
-  const pauseImage = untilItWorks(() => ensurePauseImage(engine));
+  const pauseImage = onceWithRetry(() => ensurePauseImage(engine));
   const oomScoreMin = await lowestOomScore();
   let privileges: ReturnType<typeof privilegedReplacement> | undefined;
-  const features = untilItWorks(() => featuresOf(engine));
+  const features = onceWithRetry(() => featuresOf(engine));
 
   return {
     scheme: 'docker',

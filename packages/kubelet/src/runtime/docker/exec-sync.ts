@@ -1,5 +1,6 @@
 import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { TIMER_MS_MAX } from '@kubelab/component-base';
 import type { ExecResult } from '../types.ts';
 import { killProcessTree } from '../processes.ts';
 import { demuxer } from './demux.ts';
@@ -7,8 +8,6 @@ import { call, type Engine } from './engine.ts';
 
 /** Longer output of a probe or hook is cut off. */
 const EXEC_OUTPUT_BYTES_MAX = 10 * 1024;
-/** The longest delay of a timer, for hooks without a timeout. */
-const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
 /** Runs a command to completion. On a timeout, it is killed together with its descendants. */
 export async function execSync(
@@ -28,7 +27,7 @@ export async function execSync(
       done();
     },
   });
-  const timeout = AbortSignal.timeout(Math.min(timeoutMs, TIMEOUT_MS_MAX));
+  const timeout = AbortSignal.timeout(Math.min(timeoutMs, TIMER_MS_MAX));
   const stop = () => connection.destroy();
   timeout.addEventListener('abort', stop);
   try {

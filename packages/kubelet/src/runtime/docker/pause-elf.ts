@@ -1,7 +1,7 @@
 /**
  * Creates the pause program: a few hundred bytes of machine code in an ELF file, so that nothing has to be compiled or downloaded. It
- * blocks INT, TERM and CHLD and waits for one of them. On CHLD it reaps all exited children, and on the others it exits with 0, as the PID 1
- * of a pod should.
+ * blocks INT, TERM and CHLD and waits for one of them. On CHLD it reaps all exited children, and on the others it exits with 0, as the
+ * PID 1 of a pod should.
  */
 interface Machine {
   readonly elfMachine: number;

@@ -13,7 +13,7 @@ test('a pull or load that fails midway is an error, although Docker responded wi
   );
   await assert.rejects(readProgress(broken), { reason: 'refused', message: 'no space left on device' });
   await assert.rejects(readProgress(report('{"error":"unexpected EOF"}')), { message: 'unexpected EOF' });
-  await assert.rejects(readProgress(report('{"status":"Pull')), /ends in the middle/);
+  await assert.rejects(readProgress(report('{"status":"Pull')), /is truncated/);
 });
 
 test('loaded images are identified by name or id', async () => {

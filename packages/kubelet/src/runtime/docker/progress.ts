@@ -38,7 +38,7 @@ function parse(line: string): ProgressLine {
   try {
     return JSON.parse(line) as ProgressLine;
   } catch {
-    throw new RuntimeError('refused', `the engine's report ends in the middle: ${line.slice(0, 200)}`);
+    throw new RuntimeError('refused', `Docker's progress report is truncated: ${line.slice(0, 200)}`);
   }
 }
 

@@ -27,7 +27,7 @@ export async function exec(
   const connection = await call(process.start({ hijack: true, stdin: io.stdin !== undefined, Tty: tty }));
   // A resize fails if the process has no terminal yet. The next one will succeed.
   io.onResize(({ width, height }) => void process.resize({ w: width, h: height }).catch(() => undefined));
-  await converse(connection, tty, io);
+  await pipeSession(connection, tty, io);
   const { ExitCode } = await call(process.inspect());
   return ExitCode ?? 0;
 }
@@ -45,18 +45,18 @@ export async function attach(engine: Engine, id: string, io: StreamIo): Promise<
     }),
   );
   io.onResize(({ width, height }) => void container.resize({ w: width, h: height }).catch(() => undefined));
-  await converse(connection as Duplex, Config.Tty, io);
+  await pipeSession(connection as Duplex, Config.Tty, io);
 }
 
 /** Copies in both directions until the engine ends its side or the client disconnects. */
-async function converse(connection: Duplex, tty: boolean, io: StreamIo): Promise<void> {
+async function pipeSession(connection: Duplex, tty: boolean, io: StreamIo): Promise<void> {
   const stop = () => connection.destroy();
   io.signal.addEventListener('abort', stop, { once: true });
   // Only the engine ends the session. The end of stdin half-closes the connection; an error means that the client has disconnected.
   io.stdin?.pipe(connection);
   connection.on('error', () => undefined);
   try {
-    const sink = tty ? demuxless(io.stdout) : demuxer(io.stdout, io.stderr);
+    const sink = tty ? passThrough(io.stdout) : demuxer(io.stdout, io.stderr);
     await pipeline(connection as Readable, sink, { end: true });
   } catch (error) {
     if (!io.signal.aborted && !isConnectionEnd(error)) throw error;
@@ -68,7 +68,7 @@ async function converse(connection: Duplex, tty: boolean, io: StreamIo): Promise
 }
 
 /** With a terminal there is only one stream, without headers. */
-function demuxless(stdout: Writable | undefined): Writable {
+function passThrough(stdout: Writable | undefined): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done) {
       if (stdout === undefined) done();
@@ -122,7 +122,7 @@ async function logsOfEngine(
     await pipeline(
       source,
       options.tty
-        ? demuxless(out.stdout)
+        ? passThrough(out.stdout)
         : demuxer(out.stdout, out.stderr, { hasTimestamps: options.timestamps }),
     );
   } catch (error) {

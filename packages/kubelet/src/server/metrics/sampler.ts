@@ -31,7 +31,7 @@ export class StatsSampler {
   readonly #log: Logger;
   #series = new Map<string, Series>();
   #sampledAt = Number.NEGATIVE_INFINITY;
-  #underWay: Promise<void> | undefined;
+  #inProgress: Promise<void> | undefined;
 
   constructor({ runtime, clock, log }: { runtime: Runtime; clock: Clock; log: Logger }) {
     this.#runtime = runtime;
@@ -40,7 +40,7 @@ export class StatsSampler {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const note = (err: unknown) => this.#log.debug('containers not measured', { err });
+    const note = (err: unknown) => this.#log.debug('failed to collect container statistics', { err });
     await repeat({ clock: this.#clock, intervalMs: PERIOD_MS, signal }, () => this.#sample(), note);
   }
 
@@ -59,10 +59,10 @@ export class StatsSampler {
   }
 
   #sample(): Promise<void> {
-    this.#underWay ??= this.#measure().finally(() => {
-      this.#underWay = undefined;
+    this.#inProgress ??= this.#measure().finally(() => {
+      this.#inProgress = undefined;
     });
-    return this.#underWay;
+    return this.#inProgress;
   }
 
   async #measure(): Promise<void> {

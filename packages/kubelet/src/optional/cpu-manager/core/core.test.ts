@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import {
   CpuAssignments,
+  cpuHints,
   type CpuPolicyOptions,
   type CpuRequest,
   SmtAlignmentError,
@@ -9,7 +10,6 @@ import {
 import { formatCpuSet, parseCpuSet } from '../../../core/cpu-set.ts';
 import type { CpuTopology } from '../../topology-manager/core/cpu-topology.ts';
 import { distributeCpus } from './distribute-cpus.ts';
-import { cpuHints } from './cpu-hints.ts';
 import { takeCpus } from './take-cpus.ts';
 
 /** Cores have two threads: the second ones are numbered after all first ones. Sockets alternate, each with one NUMA node. */

@@ -33,12 +33,12 @@ export function takeCpus(
   const sizes = new Map(levels.map((level) => [level, Map.groupBy(topology, (cpu) => cpu[level])]));
   for (const [depth, level] of levels.entries()) {
     if (level === 'core' && order === 'spread') continue;
-    for (const cpus of placesOf(free, levels.slice(0, depth + 1))) {
+    for (const cpus of groupByTopology(free, levels.slice(0, depth + 1))) {
       const isWhole = cpus.length === sizes.get(level)?.get(cpus[0]?.[level] ?? -1)?.length;
       if (isWhole && count - taken.size >= cpus.length) take(cpus);
     }
   }
-  const rest = order === 'packed' ? placesOf(free, levels).flat() : spreadOverCores(free, levels);
+  const rest = order === 'packed' ? groupByTopology(free, levels).flat() : spreadOverCores(free, levels);
   take(rest.slice(0, count - taken.size));
   return taken;
 }
@@ -51,18 +51,18 @@ function levelsOf(topology: CpuTopology): readonly Level[] {
 }
 
 /** Groups the CPUs at the last topology level. Groups follow the order of their parents, and those with the fewest CPUs come first. */
-function placesOf(cpus: readonly Cpu[], [level, ...below]: readonly Level[]): Cpu[][] {
+function groupByTopology(cpus: readonly Cpu[], [level, ...below]: readonly Level[]): Cpu[][] {
   if (level === undefined) return [cpus.toSorted((a, b) => a.id - b.id)];
   const places = [...Map.groupBy(cpus, (cpu) => cpu[level])];
   places.sort(([idA, a], [idB, b]) => a.length - b.length || idA - idB);
-  return places.flatMap(([, inside]) => placesOf(inside, below));
+  return places.flatMap(([, inside]) => groupByTopology(inside, below));
 }
 
 /** Orders each socket's CPUs so that the first thread of every core comes before the second threads. */
 function spreadOverCores(cpus: readonly Cpu[], levels: readonly Level[]): Cpu[] {
-  const sockets = placesOf(cpus, levels.slice(0, levels.indexOf('socket') + 1));
+  const sockets = groupByTopology(cpus, levels.slice(0, levels.indexOf('socket') + 1));
   return sockets.flatMap((socket) => {
-    const cores = placesOf(socket, ['core']);
+    const cores = groupByTopology(socket, ['core']);
     const threads = Math.max(0, ...cores.map(({ length }) => length));
     return Array.from({ length: threads }, (_, i) => cores.flatMap((core) => core[i] ?? [])).flat();
   });

@@ -2,20 +2,20 @@
 import { amountOf } from '@kubelab/api';
 import { podContainers, type PodObject } from '../../../core/types.ts';
 
-export interface DeviceWish {
+export interface DeviceDemand {
   readonly container: string;
   readonly resource: string;
   readonly count: number;
   /** True if the container exits before later containers of the pod start, so that they can reuse its devices. */
-  readonly isPassedOn: boolean;
+  readonly isReusable: boolean;
 }
 
 /** The devices of plugins that the pod's containers request, in the order in which the containers start. */
-export function deviceWishes(pod: PodObject, isServed: (resource: string) => boolean): DeviceWish[] {
+export function deviceDemands(pod: PodObject, isServed: (resource: string) => boolean): DeviceDemand[] {
   return podContainers(pod).flatMap(({ spec, kind }) =>
     Object.entries(spec.resources?.limits ?? {}).flatMap(([resource, quantity]) => {
       const count = kind !== 'ephemeral' && isServed(resource) ? amountOf(resource, quantity) : 0;
-      return count === 0 ? [] : [{ container: spec.name, resource, count, isPassedOn: kind === 'init' }];
+      return count === 0 ? [] : [{ container: spec.name, resource, count, isReusable: kind === 'init' }];
     }),
   );
 }
@@ -26,13 +26,13 @@ export interface DeviceChoice {
   /** Devices that are assigned to other pods, or to other containers of this pod. */
   readonly taken: ReadonlySet<string>;
   /** Devices of the pod's init containers, which are reused before others are allocated. */
-  readonly passedOn: ReadonlySet<string>;
+  readonly reusable: ReadonlySet<string>;
 }
 
 /** Throws when there are not enough. */
-export function chooseDevices(resource: string, { count, healthy, taken, passedOn }: DeviceChoice): string[] {
-  const reused = [...passedOn].filter((id) => healthy.has(id)).slice(0, count);
-  const free = freeDevices({ healthy, taken, passedOn });
+export function chooseDevices(resource: string, { count, healthy, taken, reusable }: DeviceChoice): string[] {
+  const reused = [...reusable].filter((id) => healthy.has(id)).slice(0, count);
+  const free = freeDevices({ healthy, taken, reusable });
   const missing = count - reused.length;
   if (missing > free.length) {
     throw new Error(
@@ -44,6 +44,6 @@ export function chooseDevices(resource: string, { count, healthy, taken, passedO
   return [...reused, ...free.slice(0, missing)];
 }
 
-export function freeDevices({ healthy, taken, passedOn }: Omit<DeviceChoice, 'count'>): string[] {
-  return [...healthy].filter((id) => !taken.has(id) && !passedOn.has(id)).toSorted();
+export function freeDevices({ healthy, taken, reusable }: Omit<DeviceChoice, 'count'>): string[] {
+  return [...healthy].filter((id) => !taken.has(id) && !reusable.has(id)).toSorted();
 }

@@ -14,12 +14,12 @@ test('policies decide whether the resources are sufficiently aligned', () => {
         { none: at(undefined), 'best-effort': at(3), restricted: at(3), 'single-numa-node': at(undefined) },
       ],
       [
-        'one node has all',
+        'one NUMA node has all resources',
         [[at(1), at(2), at(3, false)], [at(2)]],
         { 'best-effort': at(2), 'single-numa-node': at(2) },
       ],
       [
-        'no node has all',
+        'no NUMA node has all resources',
         [[at(1)], [at(2)]],
         {
           none: at(undefined),
@@ -35,11 +35,15 @@ test('policies decide whether the resources are sufficiently aligned', () => {
         { 'best-effort': at(3, false), restricted: 'refused', 'single-numa-node': 'refused' },
       ],
       [
-        'a wider place is no match',
+        'a wider hint does not match',
         [[at(1)], [at(3)]],
         { 'best-effort': at(1, false), restricted: 'refused' },
       ],
-      ['some do not mind', [[at(undefined)], [at(1)]], { restricted: at(1), 'single-numa-node': at(1) }],
+      [
+        'some resources have no preference',
+        [[at(undefined)], [at(1)]],
+        { restricted: at(1), 'single-numa-node': at(1) },
+      ],
     ];
   for (const [title, hints, results] of cases)
     for (const [policy, result] of Object.entries(results))
