@@ -92,7 +92,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     // 2. The Node object, its lease and its status.
     await reporter.register(signal);
     if (isEnforced === true)
-      reporter.tell('Normal', 'NodeAllocatableEnforced', 'Updated Node Allocatable limit across pods');
+      reporter.recordEvent('Normal', 'NodeAllocatableEnforced', 'Updated Node Allocatable limit across pods');
     loops.push(renewNodeLease({ ...context, reporter }, signal), reporter.run(signal));
 
     // 3. The pods that are bound to this node.

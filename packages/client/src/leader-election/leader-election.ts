@@ -50,7 +50,7 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
   }
 
   log.info('successfully acquired lease');
-  elector.tell('became leader');
+  elector.recordEvent('became leader');
   const leading = new AbortController();
   options.onStartedLeading(leading.signal);
   while (!signal.aborted && elector.msToDeadline() > 0) {
@@ -60,7 +60,7 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
   }
 
   leading.abort(new Error('no longer the leader'));
-  elector.tell('stopped leading');
+  elector.recordEvent('stopped leading');
   if (signal.aborted) {
     await elector.release();
     return;
@@ -97,7 +97,7 @@ class Elector {
     return this.#deadlineMs - this.#options.clock.monotonic();
   }
 
-  tell(what: string): void {
+  recordEvent(what: string): void {
     if (this.#seen === undefined) return;
     const { events, identity } = this.#options;
     events?.event(this.#seen.lease, 'Normal', 'LeaderElection', `${identity} ${what}`);

@@ -44,14 +44,14 @@ export class FakeStore {
     const old = this.of(type).get(key);
     const stored = this.#stamp(object);
     this.of(type).set(key, stored);
-    this.#tell(type, old === undefined ? 'ADDED' : 'MODIFIED', stored, old);
+    this.#notify(type, old === undefined ? 'ADDED' : 'MODIFIED', stored, old);
     return stored;
   }
   remove(type: ResourceType, key: ObjectKey): KubeObject {
     const old = this.get(type, key);
     this.of(type).delete(key);
     const last = this.#stamp(structuredClone(old));
-    this.#tell(type, 'DELETED', last, old);
+    this.#notify(type, 'DELETED', last, old);
     return last;
   }
   onChange(listener: (change: Change) => void): () => void {
@@ -63,10 +63,10 @@ export class FakeStore {
     object.metadata.resourceVersion = String(++this.revision);
     return deepFreeze(object);
   }
-  #tell(resource: ResourceType, type: ChangeType, object: KubeObject, old: KubeObject | undefined): void {
-    const told = { type, resource: resourceId(resource), object, old, revision: this.revision };
-    this.history.push(told);
-    for (const listener of this.#listeners) listener(told);
+  #notify(resource: ResourceType, type: ChangeType, object: KubeObject, old: KubeObject | undefined): void {
+    const change = { type, resource: resourceId(resource), object, old, revision: this.revision };
+    this.history.push(change);
+    for (const listener of this.#listeners) listener(change);
   }
 }
 

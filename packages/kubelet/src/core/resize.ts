@@ -17,16 +17,16 @@ export type Allocation = ReadonlyMap<string, Resources>;
 
 /** For a running pod, the resources are taken from its status, so that a restarted kubelet does not treat a rejected resize as accepted. */
 export function allocationOf(pod: PodObject): Map<string, Resources> {
-  const told = containerStatusesOf(pod.status);
+  const statuses = containerStatusesOf(pod.status);
   return new Map<string, Resources>(
     podContainers(pod).map(({ spec }) => {
-      const given = told.find(({ name, state }) => name === spec.name && state?.running !== undefined);
+      const given = statuses.find(({ name, state }) => name === spec.name && state?.running !== undefined);
       return [spec.name, given?.resources ?? spec.resources];
     }),
   ).set(
     WHOLE_POD,
     pod.status?.resources ??
-      (told.some(({ resources }) => resources !== undefined) ? undefined : pod.spec.resources),
+      (statuses.some(({ resources }) => resources !== undefined) ? undefined : pod.spec.resources),
   );
 }
 

@@ -40,7 +40,7 @@ export class MirrorPods {
     const before = this.#mirrors.get(objectKey(mirror));
     this.#mirrors.set(objectKey(mirror), mirror);
     this.kick();
-    if (before?.metadata.uid !== mirror.metadata.uid) this.#tell(mirror);
+    if (before?.metadata.uid !== mirror.metadata.uid) this.#reportStatus(mirror);
   }
 
   forget(mirror: PodObject): void {
@@ -108,14 +108,14 @@ export class MirrorPods {
     try {
       const mirror = await this.#options.client.create(Pod, mirrorOf(pod, this.#options.reporter.node));
       this.#mirrors.set(key, mirror);
-      this.#tell(mirror);
+      this.#reportStatus(mirror);
     } catch (error) {
       if (!isStatus(error, 'AlreadyExists')) throw error; // the informer will show it
     }
   }
 
   /** A static pod's status can be written once it has a mirror pod. */
-  #tell(mirror: PodObject): void {
+  #reportStatus(mirror: PodObject): void {
     const uid = mirroredUid(mirror);
     if (uid !== undefined) this.#options.workers.byUid.get(uid)?.reportAgain();
   }

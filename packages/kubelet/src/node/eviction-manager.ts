@@ -128,7 +128,11 @@ export class EvictionManager {
     );
     const usageOf = (pod: PodObject) => usages.get(pod.metadata.uid) ?? NO_USAGE;
     const [victim] = rankForEviction(pods, signal, usageOf);
-    reporter.tell('Warning', 'EvictionThresholdMet', `Attempting to reclaim ${resourceOf(met.threshold)}`);
+    reporter.recordEvent(
+      'Warning',
+      'EvictionThresholdMet',
+      `Attempting to reclaim ${resourceOf(met.threshold)}`,
+    );
     if (victim === undefined) {
       log.warn('the node is under resource pressure, but no pod can be evicted', { signal });
       return;

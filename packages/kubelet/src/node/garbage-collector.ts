@@ -78,7 +78,7 @@ export class GarbageCollector {
     }
     if (isShort && policy === this.#policy) {
       const message = `Failed to garbage collect required amount of images. Freed ${freed} bytes`;
-      this.#options.reporter.tell('Warning', 'FreeDiskSpaceFailed', message);
+      this.#options.reporter.recordEvent('Warning', 'FreeDiskSpaceFailed', message);
     }
   }
 

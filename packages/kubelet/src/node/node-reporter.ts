@@ -108,7 +108,7 @@ export class NodeReporter {
   }
 
   /** Records an event about the node itself. */
-  tell(type: NodeEvent['type'], reason: string, message: string): void {
+  recordEvent(type: NodeEvent['type'], reason: string, message: string): void {
     if (this.#node !== undefined) this.#event(this.#node, { type, reason, message });
   }
 
@@ -117,7 +117,7 @@ export class NodeReporter {
     for (let retryMs = RETRY_MS_MIN; ; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
       try {
         this.#node = await this.#createOrUpdate();
-        this.tell('Normal', 'Starting', 'Starting kubelet.');
+        this.recordEvent('Normal', 'Starting', 'Starting kubelet.');
         log.info('node registered', { node: nodeName });
         return;
       } catch (err) {

@@ -41,7 +41,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   }
   const due = waker.isTooEarly(WHOLE_POD) ? [] : plan.start.filter((action) => mayStart(worker, action));
   if (due.length === 0 || (deps.usesCniPlugin && (await waitsForNetwork(worker, plan)))) {
-    view.tell(before);
+    view.reportStatus(before);
     return false;
   }
   // These are prepared at the same time: the sandbox, the volumes, the images, and the objects for the environment.
@@ -95,7 +95,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     view.runtime = runtime;
   }
   await view.readMessages(runtime); // a short job may have ended already
-  view.tell(runtime);
+  view.reportStatus(runtime);
   return startedCount > 0;
 }
 
@@ -106,14 +106,14 @@ export async function restartAll(
   before: PodRuntime,
 ): Promise<void> {
   view.waiting.clear();
-  view.tell(before);
+  view.reportStatus(before);
   const running = runs.filter(({ state }) => state === 'running');
   for (const { name } of running)
     deps.event(view.pod, 'Normal', 'Killing', `Stopping container ${name}`, name);
   await Promise.all(running.map(({ id }) => deps.runtime.stopContainer(id, 0)));
   deps.prober.stopPod(view.pod.metadata.uid);
   await Promise.all(runs.map(({ id }) => deps.runtime.removeContainer(id)));
-  view.tell(await view.readRuntimeAgain());
+  view.reportStatus(await view.readRuntimeAgain());
   waker.retryAfter(WHOLE_POD, RESTART_ALL_PAUSE_MS);
 }
 
@@ -129,7 +129,7 @@ async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Pr
 
 /** Reports a pod that cannot start now, unless that was done before the attempt. */
 function waiting({ deps, view }: Worker, runtime: PodRuntime): false {
-  if (!deps.reportsProgress) view.tell(runtime);
+  if (!deps.reportsProgress) view.reportStatus(runtime);
   return false;
 }
 

@@ -59,7 +59,7 @@ export class PodView {
   #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
   #status: PodStatus | undefined;
   /** What the last status was derived from. */
-  #told: Observed | undefined;
+  #lastObserved: Observed | undefined;
   readonly #deps: PodDeps;
   readonly #terminationMessages = new Map<string, string>();
 
@@ -142,13 +142,13 @@ export class PodView {
 
   /** The newest known status. Readiness gates and conditions of others are taken from the API. */
   previous(): DeepReadonly<PodStatus> | undefined {
-    const told = this.pod.status;
-    if (this.#status === undefined || isPodTerminal({ status: told })) return told;
-    return { ...this.#status, conditions: mergeConditions(this.#status.conditions, told?.conditions) };
+    const inApi = this.pod.status;
+    if (this.#status === undefined || isPodTerminal({ status: inApi })) return inApi;
+    return { ...this.#status, conditions: mergeConditions(this.#status.conditions, inApi?.conditions) };
   }
 
   /** Computes the status and queues it for writing. */
-  tell(runtime: PodRuntime, isFinished = false): void {
+  reportStatus(runtime: PodRuntime, isFinished = false): void {
     const { facts, prober } = this.#deps;
     prober.sync(this.pod, runtime, (record) => this.wasReady(record));
     this.#report({
@@ -172,7 +172,7 @@ export class PodView {
 
   /** Reports the last status again, with the current results of the probes. */
   reportProbeResults(): void {
-    if (this.#told !== undefined && this.isInApi) this.#report(this.#told);
+    if (this.#lastObserved !== undefined && this.isInApi) this.#report(this.#lastObserved);
   }
 
   #report(observed: Observed): void {
@@ -180,7 +180,7 @@ export class PodView {
     const previous = this.previous();
     const qosClass = previous?.qosClass ?? podQosClass(this.pod);
     const status = podStatus({ ...observed, previous, qosClass, nowMs: clock.now() });
-    this.#told = observed;
+    this.#lastObserved = observed;
     this.#status = parts.reduce((sofar, part) => part.completeStatus?.(sofar, this.pod) ?? sofar, status);
     statuses.set(this.pod, this.#status);
     // The host port rules may not have the pod's address yet.

@@ -205,7 +205,7 @@ export class PodWorker implements WorkerHandle {
     const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
     // Report in parallel with the work that the pod has arrived, what it is waiting for, and how removed containers exited.
     const isNews = this.#deps.reportsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
-    if (isNews || !hasWork) view.tell(runtime);
+    if (isNews || !hasWork) view.reportStatus(runtime);
     if (hasWork) await this.#carryOut(worker, plan, runtime);
     await this.#refreshVolumes();
     await this.#forgetOldRuns();
@@ -291,7 +291,7 @@ export class PodWorker implements WorkerHandle {
     for (const { id, isReady } of after.sandboxes) if (isReady) await engine.stopPodSandbox(id);
     const sandboxes = after.sandboxes.map((sandbox) => ({ ...sandbox, isReady: false, ip: '' }));
     this.#view.runtime = { sandboxes, containers: after.containers };
-    if (!isPodTerminal(this.pod)) this.#view.tell(this.#view.runtime, true);
+    if (!isPodTerminal(this.pod)) this.#view.reportStatus(this.#view.runtime, true);
     // Other pods may use its devices and CPUs now. After an error, this is repeated when the pod is deleted.
     await Promise.all(this.#deps.parts.map(async (part) => part.release?.(this.uid))).catch(
       (err: unknown) => {
@@ -322,7 +322,7 @@ export class PodWorker implements WorkerHandle {
     const isServing = running.some(({ name }) =>
       spec.containers.some((container) => container.name === name),
     );
-    if (isServing && this.#view.isInApi && !this.#view.hasReportedStatus) this.#view.tell(runtime);
+    if (isServing && this.#view.isInApi && !this.#view.hasReportedStatus) this.#view.reportStatus(runtime);
     if (isEndedByReset(this.pod)) await Promise.all(running.map(({ id }) => engine.stopContainer(id, 0)));
     // If the API has already removed the pod, the grace period is upstream's minimum of one second.
     else await this.#stopAll(runtime, this.#view.isInApi ? grace : Math.max(1, grace));
@@ -332,7 +332,7 @@ export class PodWorker implements WorkerHandle {
     );
     if (this.#view.isInApi) {
       this.#view.waiting.clear();
-      this.#view.tell({ sandboxes: [], containers: after.containers }, true);
+      this.#view.reportStatus({ sandboxes: [], containers: after.containers }, true);
     }
     await removal;
     if (this.#view.isInApi) await statuses.flush(this.uid);

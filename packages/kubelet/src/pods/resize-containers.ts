@@ -80,14 +80,14 @@ export async function resizeContainers(worker: Worker, runtime: PodRuntime): Pro
   if (waker.isTooEarly(RESIZE)) return false;
   if (view.resizing === undefined) {
     view.resizing = {};
-    view.tell(runtime);
+    view.reportStatus(runtime);
   }
   // Containers that must restart are stopped first, so that their memory does not count in the next pass.
   const restarts = changes.filter(({ needsRestart }) => needsRestart);
   for (const { record, spec } of restarts)
     await killContainer(worker, { record, spec, reason: 'resized' }, runtime);
   if (restarts.length === 0 && !(await resizeInPlace(worker, changes))) {
-    view.tell(runtime);
+    view.reportStatus(runtime);
     return false;
   }
   view.runtime = undefined;

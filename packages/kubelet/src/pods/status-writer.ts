@@ -167,7 +167,7 @@ function isOverruled(pod: PodObject, status: PodStatus, accepted: PodObject | un
   if (versionOf(pod) <= versionOf(accepted)) return false;
   const theirs = pod.status?.conditions;
   return (status.conditions ?? []).filter(isOwnCondition).some((ours) => {
-    const told = getCondition(theirs, ours.type);
-    return told !== undefined && told.status !== ours.status;
+    const inApi = getCondition(theirs, ours.type);
+    return inApi !== undefined && inApi.status !== ours.status;
   });
 }

@@ -63,12 +63,12 @@ export async function runForLog(
   const runs = runsOf(containers, name).filter(({ startedAtMs }) => startedAtMs !== undefined);
   // The previous run is the one in the status's Last State, even while the container waits for its next run.
   const status = containerStatusesOf(pod.status).find((each) => each.name === name);
-  const told = status?.lastState?.terminated?.containerID;
+  const lastId = status?.lastState?.terminated?.containerID;
   const [newest, older] = runs;
   // For a container that will not be restarted, its last run is the current one, not the previous one.
   const isCurrent = status?.state?.terminated?.containerID === `${runtime.scheme}://${newest?.id}`;
   const before =
-    runs.find(({ id }) => told === `${runtime.scheme}://${id}`) ??
+    runs.find(({ id }) => lastId === `${runtime.scheme}://${id}`) ??
     (newest?.state === 'running' || isCurrent ? older : (older ?? previousOf(newest)));
   const run = previous ? before : newest;
   if (run !== undefined) return run;

@@ -278,11 +278,11 @@ export class VolumeManager {
         const claim = claimOf(pod, volume);
         const path = this.#paths.get(uid)?.get(name);
         if (path === undefined || [claim, csi, emptyDir, nfs].every((one) => one === undefined)) return [];
-        const told = await this.#options
+        const fromDriver = await this.#options
           .csi?.()
           ?.usage(uid, name)
           .catch(() => undefined);
-        const figures = told ?? (await diskFigures(path));
+        const figures = fromDriver ?? (await diskFigures(path));
         const usedBytes = used.get(name);
         return figures === undefined
           ? []

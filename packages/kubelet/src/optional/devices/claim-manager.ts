@@ -58,8 +58,8 @@ export class ClaimManager {
     const wanted = [...claimUsesOf(pod, container), ...extendedClaimUses(pod, container)];
     if (wanted.length === 0) return [];
     await this.#load();
-    const ids = wanted.flatMap((wish) =>
-      this.#devicesFor(pod, wish).flatMap(({ device }) => device.cdiDeviceIds),
+    const ids = wanted.flatMap((use) =>
+      this.#devicesFor(pod, use).flatMap(({ device }) => device.cdiDeviceIds),
     );
     return ids.length === 0 ? [] : [cdiGrant([...new Set(ids)])];
   }
@@ -67,10 +67,10 @@ export class ClaimManager {
   /** The claims of a container and their devices, as the pod resources API shows them. */
   async resourcesOf(pod: PodObject, container: ContainerSpec): Promise<readonly object[]> {
     await this.#load();
-    return [...claimUsesOf(pod, container), ...extendedClaimUses(pod, container)].map((wish) => ({
-      claimName: wish.claim,
+    return [...claimUsesOf(pod, container), ...extendedClaimUses(pod, container)].map((use) => ({
+      claimName: use.claim,
       claimNamespace: pod.metadata.namespace,
-      claimResources: this.#devicesFor(pod, wish).map(({ driver, device }) => ({
+      claimResources: this.#devicesFor(pod, use).map(({ driver, device }) => ({
         driverName: driver,
         poolName: device.poolName,
         deviceName: device.deviceName,
@@ -81,13 +81,13 @@ export class ClaimManager {
 
   /** Only covers claims that were prepared or loaded since this kubelet started. */
   healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[] {
-    return claimUsesOf(pod, container).flatMap((wish) => {
-      const resources = this.#devicesFor(pod, wish).map(({ driver, device }) => {
+    return claimUsesOf(pod, container).flatMap((use) => {
+      const resources = this.#devicesFor(pod, use).map(({ driver, device }) => {
         const { cdiDeviceIds, poolName = '', deviceName = '' } = device;
         const health = this.#options.driver(driver)?.health(poolName, deviceName) ?? { health: 'Unknown' };
         return { resourceID: cdiDeviceIds[0] ?? `${driver}/${poolName}/${deviceName}`, ...health };
       });
-      return resources.length === 0 ? [] : [{ name: wish.label, resources }];
+      return resources.length === 0 ? [] : [{ name: use.label, resources }];
     });
   }
 

@@ -130,16 +130,17 @@ export class DeviceManager {
 
   /** Assigns the requested devices to each container of the pod. If that is impossible, throws and assigns none. */
   async allocate(pod: PodObject): Promise<void> {
-    const wishes = deviceDemands(pod, (resource) => this.#plugins.has(resource));
-    const isMissing = (wish: DeviceDemand) => this.#find(pod.metadata.uid, wish) === undefined;
-    if (!wishes.some(isMissing)) return;
+    const demands = deviceDemands(pod, (resource) => this.#plugins.has(resource));
+    const isMissing = (demand: DeviceDemand) => this.#find(pod.metadata.uid, demand) === undefined;
+    if (!demands.some(isMissing)) return;
     await this.#choosing.run(async () => {
       const before = this.#allocations.filter(
         ({ podUid }) => podUid === pod.metadata.uid || this.#options.isActive(podUid),
       );
       this.#allocations = before;
       try {
-        for (const wish of wishes.filter(isMissing)) await this.#allocateOne(pod.metadata.uid, wish, wishes);
+        for (const demand of demands.filter(isMissing))
+          await this.#allocateOne(pod.metadata.uid, demand, demands);
       } catch (error) {
         this.#allocations = before;
         throw error;
@@ -164,11 +165,11 @@ export class DeviceManager {
     return this.#allocations.filter((entry) => entry.podUid === podUid && entry.container === container);
   }
 
-  async #allocateOne(podUid: string, wish: DeviceDemand, wishes: readonly DeviceDemand[]): Promise<void> {
-    const { resource, container, count } = wish;
+  async #allocateOne(podUid: string, demand: DeviceDemand, demands: readonly DeviceDemand[]): Promise<void> {
+    const { resource, container, count } = demand;
     const plugin = this.#plugins.get(resource);
     const devicesOf = (isReusable: boolean) =>
-      wishes
+      demands
         .filter((other) => other.resource === resource && other.isReusable === isReusable)
         .flatMap((other) => this.#find(podUid, other)?.deviceIds ?? []);
     const kept = new Set(devicesOf(false));

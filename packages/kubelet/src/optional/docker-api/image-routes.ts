@@ -48,9 +48,9 @@ export const imageRoutes: readonly Route[] = [
   {
     on: 'POST /images/load',
     handle: ({ engine, request, stream }) =>
-      progress(stream('application/json'), async (tell) => {
+      progress(stream('application/json'), async (send) => {
         for (const name of await engine.ctr.import(request))
-          tell({ stream: `Loaded image: ${shortName(name)}\n` });
+          send({ stream: `Loaded image: ${shortName(name)}\n` });
       }),
   },
   {
@@ -65,13 +65,13 @@ export const imageRoutes: readonly Route[] = [
   {
     on: 'POST /images/{name}/push',
     handle: ({ engine, parts, query, request, stream }) =>
-      progress(stream('application/json'), async (tell) => {
+      progress(stream('application/json'), async (send) => {
         const name = tagged(parts['name'] ?? '', query.get('tag'));
-        tell({ status: `The push refers to repository [${fullName(name).replace(/:[^:/]*$/, '')}]` });
+        send({ status: `The push refers to repository [${fullName(name).replace(/:[^:/]*$/, '')}]` });
         const image = await engine.findImage(name);
         if (!image.names.includes(fullName(name))) throw new HttpError(404, `tag does not exist: ${name}`);
         await engine.ctr.push(fullName(name), credentialsOf(request.headers['x-registry-auth']));
-        tell({ status: `${name}: pushed` });
+        send({ status: `${name}: pushed` });
       }),
   },
   { on: 'POST /images/prune', handle: prune },
@@ -93,13 +93,13 @@ function nameOf(image: NodeImage): string {
 /** Streams progress lines. An error is sent as one of the lines, because the response has already started. */
 async function progress(
   response: ServerResponse,
-  work: (tell: (line: object) => void) => Promise<void>,
+  work: (send: (line: object) => void) => Promise<void>,
 ): Promise<void> {
-  const tell = (line: object) => void response.write(`${JSON.stringify(line)}\r\n`);
+  const send = (line: object) => void response.write(`${JSON.stringify(line)}\r\n`);
   try {
-    await work(tell);
+    await work(send);
   } catch (error) {
-    tell({ errorDetail: { message: errorMessage(error) }, error: errorMessage(error) });
+    send({ errorDetail: { message: errorMessage(error) }, error: errorMessage(error) });
   }
   response.end();
 }
@@ -112,13 +112,13 @@ async function pull({ engine, query, request, stream }: Exchange): Promise<void>
       'containerd can only import images: use "docker load" with an archive from "docker save"',
     );
   const name = tagged(from, query.get('tag'));
-  await progress(stream('application/json'), async (tell) => {
-    tell({
+  await progress(stream('application/json'), async (send) => {
+    send({
       status: `Pulling from ${shortName(fullName(from)).replace(/:[^:/]*$/, '')}`,
       id: query.get('tag') ?? 'latest',
     });
     await engine.runtime.pullImage(fullName(name), credentialsOf(request.headers['x-registry-auth']));
-    tell({ status: `Status: Downloaded newer image for ${name}` });
+    send({ status: `Status: Downloaded newer image for ${name}` });
   });
 }
 

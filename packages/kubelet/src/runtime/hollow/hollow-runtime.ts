@@ -110,7 +110,7 @@ export class HollowRuntime implements Runtime {
   async startContainer(id: string): Promise<void> {
     const record = this.#container(id);
     this.#containers.set(id, { ...record, state: 'running', startedAtMs: this.#options.clock.now() });
-    this.#tell({ type: 'started', podUid: record.pod.uid, id });
+    this.#emit({ type: 'started', podUid: record.pod.uid, id });
     const run = this.#runs.get(id);
     if (run === undefined) return;
     this.#runs.delete(id);
@@ -130,7 +130,7 @@ export class HollowRuntime implements Runtime {
     const record = this.#containers.get(id);
     if (record === undefined) return;
     this.#containers.delete(id);
-    this.#tell({ type: 'removed', podUid: record.pod.uid, id });
+    this.#emit({ type: 'removed', podUid: record.pod.uid, id });
   }
 
   async containerStatus(id: string): Promise<ContainerRecord> {
@@ -260,10 +260,10 @@ export class HollowRuntime implements Runtime {
     this.#timers.delete(record.id);
     const finishedAtMs = this.#options.clock.now();
     this.#containers.set(record.id, { ...record, state: 'exited', exitCode, finishedAtMs, oomKilled: false });
-    this.#tell({ type: 'died', podUid: record.pod.uid, id: record.id });
+    this.#emit({ type: 'died', podUid: record.pod.uid, id: record.id });
   }
 
-  #tell(event: RuntimeEvent): void {
+  #emit(event: RuntimeEvent): void {
     for (const listener of this.#listeners) queueMicrotask(() => listener(event));
   }
 
