@@ -26,5 +26,5 @@ for (const [what, bytes] of [
 }
 
 test('a file with two configurations is rejected with the reason', async () => {
-  await assert.rejects(parseConfig('a: 1\n---\nb: 2\n'), /holds 2 documents/);
+  await assert.rejects(parseConfig('a: 1\n---\nb: 2\n'), /contains 2 documents/);
 });

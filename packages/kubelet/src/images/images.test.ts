@@ -221,7 +221,7 @@ test('the image server is contacted over mutual TLS', async (context) => {
   assert.equal(await from.lookUp('a:1'), 'sha256:7');
   assert.equal(await from.lookUp('b:1'), undefined);
   assert.equal((await (await from.archive('a:1')).toArray()).join(''), 'archive');
-  await assert.rejects(from.archive('b:1'), /answered 404/);
+  await assert.rejects(from.archive('b:1'), /responded with 404/);
   // The name alone would mean all tags of the repository.
   await from.lookUp('web');
   assert.equal(asked.at(-1), 'web:latest');

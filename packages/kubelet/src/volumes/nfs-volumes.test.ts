@@ -14,7 +14,7 @@ test("MOUNT-1 files in an NFS mount's folder are never removed, and a missing mo
     const share = { server: 'files.example', path: '/srv' };
     await assert.rejects(
       volumes.setUp('u', 'data', share, []),
-      /no mount\.nfs.*files\.example:\/srv.*nfs-common/,
+      /files\.example:\/srv.*no mount\.nfs.*nfs-common/,
     );
     const folder = join(root, 'pods/u/volumes/kubernetes.io~nfs/data');
     await mkdir(folder, { recursive: true });
