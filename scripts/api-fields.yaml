@@ -6,6 +6,7 @@
 #   unused-upstream    Kubernetes 1.36 ignores or rejects the field too
 
 api/helpers:
+  DeviceClassSpec: extendedResourceName
   DeviceTaint: effect key value
   DeviceTaintRuleSpec: deviceSelector taint
   DeviceTaintSelector: device driver pool
@@ -449,7 +450,7 @@ scheduler/optional/devices:
   DeviceClaim: config constraints requests
   DeviceClaimConfiguration: opaque requests
   DeviceClassConfiguration: opaque
-  DeviceClassSpec: config extendedResourceName selectors
+  DeviceClassSpec: config selectors
   DeviceConstraint: distinctAttribute matchAttribute requests
   DeviceCounterConsumption: counterSet counters
   DeviceRequest: exactly firstAvailable name

@@ -1,4 +1,3 @@
-
 import { isObject } from '../schema/index.ts';
 
 export type Fields = Record<string, unknown>;
