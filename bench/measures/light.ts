@@ -17,7 +17,7 @@ export const light: Measure = {
   name: 'light',
   summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle ones`,
   async run(context) {
-    // The first start bundles the sources and fills the compile cache. Its lab becomes idle while the others start.
+    // Starting the first lab bundles the sources and fills the compile cache. That lab settles while the other labs start.
     const first = await up(context, 'first');
     const [ours, theirs]: [number[], number[]] = [[], []];
     for (let round = 1; round <= ROUNDS; round++) {

@@ -36,7 +36,7 @@ export const podCpu: Measure = {
     const bench = await startLab(context, driver, ['--runtime', 'containerd', ...SMALL_LAB]);
     const image = await loadImage(bench);
     const pods = await PodWatch.start(context, bench.client);
-    // This pod keeps running. It is the template for the copies, and starting it creates what all pods share.
+    // This pod keeps running. It is the template for the copies, and keeps one-time set-up costs out of the measurement.
     await startPods(bench.client, pods, ['pattern'], image);
     const processes = await processesOf(bench);
     const copier = await PodCopier.of(processes.containerd, 'pattern');

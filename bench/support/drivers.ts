@@ -18,7 +18,7 @@ export function bestDriver(drivers: ReadonlyMap<DriverName, string | undefined>)
   return realDriver(drivers) ?? 'hollow';
 }
 
-/** A driver that can run real containers, from an image of this machine's busybox; undefined if there is none. */
+/** A driver that runs real containers. Undefined if there is none, or if this machine has no busybox for the test image. */
 export function realDriver(drivers: ReadonlyMap<DriverName, string | undefined>): DriverName | undefined {
   if (findBusybox() === undefined) return undefined;
   return (['netns', 'docker'] as const).find((name) => drivers.has(name) && drivers.get(name) === undefined);

@@ -107,7 +107,7 @@ export interface System {
   readonly key: string;
 }
 
-/** The guest's system, which is made only if the cache has none of this recipe. */
+/** Builds the guest's system disk, unless it is already cached. */
 export async function ensureSystem(architecture: Architecture): Promise<System> {
   const folder = await (architecture === 'amd64'
     ? cached('system', RECIPE, (into) => build(RECIPE, into))

@@ -90,7 +90,10 @@ export async function startMember<const S extends FlagSpecs>(
 ): Promise<RunningMember> {
   const prepared = await prepareMember(member, argv, surroundings);
   if (typeof prepared === 'string')
-    throw new UsageError('these arguments only print help or version text', prepared);
+    throw new UsageError(
+      'cannot start a component with arguments that only print its help or version',
+      prepared,
+    );
   const { context, stop, stopParts } = prepared;
   try {
     await member.start(context);

@@ -144,7 +144,7 @@ test('a stopping server completes its active calls, and later calls fail as unse
   await stopped;
 });
 
-test('a call whose connection breaks may have been sent', async (t) => {
+test('a call is not reported as unsent if its connection breaks', async (t) => {
   const server = serverOf(() => server.stop(0).then(() => new Promise(() => undefined)));
   const call = await callerOf(t, server);
   await assert.rejects(call({}), (error) => isRpcError(error) && !(error instanceof UnsentError));

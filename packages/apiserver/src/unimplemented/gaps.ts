@@ -9,7 +9,7 @@ export interface Gap {
   /** The definitions in the API description that have the fields. */
   readonly types: readonly string[];
   readonly fields: readonly string[];
-  /** Limits the gap to some uses of the field. It must not match a default value. */
+  /** Set if only some values of the field are unimplemented. The condition must not match the field's default value. */
   readonly when?: Condition;
   /** What happens instead. */
   readonly instead: string;

@@ -237,7 +237,9 @@ async function verify(words: readonly string[], options: LessonLabOptions, waitM
   if (folders.length === 1) readLesson(folders[0] ?? '');
   const lab = await runningLab(options, folders.flatMap(ifValid));
   if (!describeLab(lab.plan).hasContainers)
-    throw new Error("the nodes of this lab are hollow, and a lesson's scripts never run on your machine");
+    throw new Error(
+      'cannot verify lessons: the nodes of this lab are hollow, and lesson scripts need real containers',
+    );
   requireIdle(lab);
   writePlace(lab.folder, undefined);
   const host = { ...hostOf(lab, options), tell: (text: string) => void process.stdout.write(text) };

@@ -6,7 +6,7 @@ import { Servers } from './servers.ts';
 
 const why = new Error('reset');
 
-test('watches that break with the same server count as one failure, and end together', async () => {
+test('losing a server ends all its watches and counts as one failure', async () => {
   const clock = new FakeClock();
   const servers = new Servers(['a'], clock, seededRandom(1));
   const { server } = servers.pick();

@@ -99,7 +99,7 @@ export class NodeHeartbeats {
     for (const node of this.#nodes.values()) node.lastMs += gapMs; // NL-2
   }
 
-  /** Records the latency of one of this process's requests, because nodes cannot renew their leases faster than that. */
+  /** Records the latency of an API request. If the API server is slow for this process, it is also slow to renew node leases. */
   recordRequestMs(tookMs: number, nowMs: number): void {
     this.#own.add(tookMs, nowMs);
   }

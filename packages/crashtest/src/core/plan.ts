@@ -1,4 +1,4 @@
-/** Derives the trials from the undisturbed runs, with the most promising first. */
+/** Plans which faults to inject, based on the runs without faults. Trials that are most likely to find a bug come first. */
 import type { Baseline } from './checks.ts';
 import type { Candidate, ExternalChange, OperatorWrite } from './faults/fault-type.ts';
 import { type Fault, FAULT_TYPES, faultType } from './faults/index.ts';

@@ -112,7 +112,7 @@ export async function sendLog(
       sentBytes += piece.length;
       if (piece.length === 0 || response.write(piece) || response.destroyed) done();
       else response.once('drain', done);
-      if (left <= 0) stop.abort(new Error('the limit is reached'));
+      if (left <= 0) stop.abort(new Error('limitBytes was reached'));
     },
   }).on('error', () => undefined);
   const unwanted = new Writable({ write: (_chunk, _encoding, done) => done() });

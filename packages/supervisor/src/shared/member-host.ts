@@ -115,7 +115,8 @@ class HostedMember implements RunningProcess {
     );
     const { clock, fatal } = this.#scope;
     const prepared = await prepareMember(member, argv, { log: this.#log, clock, fatal });
-    if (typeof prepared === 'string') throw new UsageError('these arguments only print help or version text');
+    if (typeof prepared === 'string')
+      throw new UsageError('cannot start a component with arguments that only print its help or version');
     if (this.#isEnding) return;
     this.#stop = () => void prepared.stop().then(() => this.#endAs('exit 0'));
     this.#stopParts = () => prepared.stopParts(new Error('the member has exited'));

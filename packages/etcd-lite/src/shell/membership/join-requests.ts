@@ -27,7 +27,7 @@ export interface JoinRequestsOptions {
 }
 
 /**
- * The leader's answer to a member that starts without data.
+ * Handles, on the leader, the join requests of members that start without data.
  * Invariants
  *   CONF-4  an id that has acknowledged an entry or voted is not given to a member that has lost its data
  */
@@ -59,7 +59,11 @@ export class JoinRequests {
       'CONF-4',
       `${raftId} has already voted or acknowledged an entry`,
     );
-    log.info('admitting a member without data', { name: request.name, was: member.raftId, member: raftId });
+    log.info('admitting a member that has no data', {
+      name: request.name,
+      was: member.raftId,
+      member: raftId,
+    });
     return { raftId, term, vote: clusterView.raftId, members: clusterView.members.all() };
   }
 

@@ -50,7 +50,7 @@ export class Handover {
     try {
       await this.transfer(transferee);
     } catch (err) {
-      log.warn('handing over failed', { err });
+      log.warn('leadership transfer failed', { err });
     }
   }
 }

@@ -243,7 +243,7 @@ suite('cleaning', () => {
     assert.deepEqual(new Cleaner([]).clean(secret({ a: 'eA==' })), secret({ a: LEFT_OUT }));
   });
 
-  test('any JSON can be cleaned, and so can long texts that almost match', () => {
+  test('cleaning handles arbitrary JSON and long texts that resemble secrets', () => {
     fc.assert(
       fc.property(
         fc.jsonValue(),

@@ -136,7 +136,7 @@ test('the last change skips status updates and consequences of earlier changes, 
   assert.equal(traceOf(steps, 'pod/none'), undefined);
 });
 
-test('a change that is in no ring buffer is reported as missing, and no older one is shown instead', () => {
+test('a change that has left the history is reported as missing, not replaced by an older change', () => {
   const made = write(10, 'create', 'deployment/web', { generation: 1 });
   const live = (resourceVersion: string, generation: number) => ({
     uid: 'deployment/web',

@@ -55,7 +55,9 @@ export function connectDraDriver(
   const spoken = SERVICES.find(({ version }) => versions.includes(version));
   if (spoken === undefined) {
     const known = SERVICES.map(({ version }) => version).join(' and ');
-    return Promise.reject(new Error(`none of the versions ${versions.join(', ')} is served, only ${known}`));
+    return Promise.reject(
+      new Error(`the driver supports ${versions.join(', ')}, but the kubelet supports only ${known}`),
+    );
   }
   const service = loadProto(spoken.proto).service(spoken.name);
   const channel = new Channel(`unix://${socket}`, { keepaliveTimeMs: 0 });

@@ -167,7 +167,7 @@ test('sets a deletion timestamp only on objects with finalizers, and only once',
   assert.deepEqual([marked({}), marked({ finalizers, deletionTimestamp: 'earlier' })], [[], []]);
 });
 
-test('a Lease is released if its holder ran in a pod that the reset has removed or recreates', () => {
+test('a reset releases the Leases of pods that it removes or recreates', () => {
   const uuid = '0b7c2f1e-6d0a-4c53-9d55-3f2a1c9e8b70';
   const elsewhere = '/registry/pods/b/web';
   const isReleased = (
