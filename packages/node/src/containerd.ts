@@ -1,4 +1,4 @@
-import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type IpNetwork, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
 import type { EngineSettings } from '@kubelab/lab/folder';
@@ -40,7 +40,7 @@ export async function prepareContainerd(
     await writeFile(path, text);
   }
   const config = join(folder, 'config.toml');
-  await writeFile(config, containerdConfig(folder, hosts, cni));
+  await writeFile(config, containerdConfig(folder, hosts, cni, await canLowerOomScore()));
   return {
     name: 'containerd',
     program: 'containerd',
@@ -101,8 +101,26 @@ export function registryHosts({ registryMirrors, insecureRegistries }: EngineSet
   return files;
 }
 
+/** Guaranteed pods get a negative OOM score, which needs CAP_SYS_RESOURCE on the host. Tries one on this process, and restores its own. */
+async function canLowerOomScore(): Promise<boolean> {
+  const file = '/proc/self/oom_score_adj';
+  try {
+    const own = await readFile(file, 'utf8');
+    await writeFile(file, '-1000');
+    await writeFile(file, own);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** The configuration file of containerd. `hosts` is the folder with the settings of registries. Pure. */
-function containerdConfig(folder: string, hosts: string, cni: CniFolders): string {
+export function containerdConfig(
+  folder: string,
+  hosts: string,
+  cni: CniFolders,
+  lowersOomScores: boolean,
+): string {
   const cri = 'plugins."io.containerd.grpc.v1.cri"';
   return `version = 2
 root = ${quoted(join(folder, 'root'))}
@@ -115,8 +133,8 @@ disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
 
 [${cri}]
   sandbox_image = "docker.io/kubelab/pause:1"
-  # A node in a container may not lower the scores of its own processes.
-  restrict_oom_score_adj = true
+  # Without this, a node that cannot lower OOM scores would start no pods.
+  restrict_oom_score_adj = ${!lowersOomScores}
   disable_apparmor = true
   [${cri}.registry]
     config_path = ${quoted(hosts)}

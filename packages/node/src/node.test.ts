@@ -7,7 +7,7 @@ import { silentLogger } from '@kubelab/component-base';
 import { daemonConfig, engineEnvironment, proxiesOfDaemon, withMachineSettings } from '@kubelab/lab/folder';
 import { dockerdCommand } from './children.ts';
 import type { NodeFlags } from './flags.ts';
-import { registryHosts } from './containerd.ts';
+import { containerdConfig, registryHosts } from './containerd.ts';
 import { limitFiles } from './limits.ts';
 import { delegateUnified } from './prepare.ts';
 
@@ -98,4 +98,10 @@ test('the node’s engine writes no firewall rules for either family', () => {
     args.filter((word) => word.includes('tables')),
     ['--iptables=false', '--ip6tables=false'],
   );
+});
+
+test('containerd limits OOM scores only on nodes that cannot lower them', () => {
+  const cni = { programs: '/opt/cni/bin', config: '/etc/cni/net.d' };
+  assert.match(containerdConfig('/data', '/hosts', cni, true), /restrict_oom_score_adj = false/);
+  assert.match(containerdConfig('/data', '/hosts', cni, false), /restrict_oom_score_adj = true/);
 });
