@@ -26,8 +26,8 @@ export interface WalTail {
 }
 
 /**
- * Reads the log, starting with the segment that contains entry `after`; earlier ones belong to older checkpoints. For entries up to `after`,
- * only the index and term are kept. Segments are preallocated and then renamed, so each must have at least `segmentBytes`.
+ * Reads the log, starting with the segment that contains entry `after`; earlier ones belong to older checkpoints. For entries up to
+ * `after`, only the index and term are kept. Segments are preallocated and then renamed, so each must have at least `segmentBytes`.
  * Throws `WalDamagedError`.
  */
 export async function readWal(
