@@ -92,7 +92,9 @@ const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | v
 export const kind: Command = {
   syntax: KIND_SYNTAX,
   async run(argv) {
-    const report = isQuiet(argv) ? SILENT : terminalReporter(process.stderr, partlyCreated);
+    const terminal = terminalReporter(process.stderr, partlyCreated);
+    // Even a quiet command asks before it installs packages.
+    const report = isQuiet(argv) ? { ...SILENT, ask: terminal.ask } : terminal;
     let verbosity = 0;
     try {
       const call = readCall(argv);

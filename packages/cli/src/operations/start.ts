@@ -149,10 +149,13 @@ function startSteps(
     new SaveFolder(lab.folder.images).isFirstDue &&
       canBeSaved && {
         title: 'Saving the initial state for "kubelab reset"',
-        run: (_, skip) =>
-          saveFirstReady(labSite(lab), hasBuiltInCni).catch((error: unknown) =>
+        async run(_, skip) {
+          // A Compose lab may have saved itself during the earlier steps.
+          if (!new SaveFolder(lab.folder.images).isFirstDue) return;
+          await saveFirstReady(labSite(lab), hasBuiltInCni).catch((error: unknown) =>
             skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
-          ),
+          );
+        },
       },
     standby.length > 0 && {
       title: `Starting ${standby.length} standby members`,
