@@ -58,7 +58,7 @@ class EtcdDataError extends Error {
   constructor(dataDir: string) {
     const database = join(dataDir, 'member', 'snap', 'db');
     super(
-      `--data-dir ${dataDir} contains data in etcd's format (${database}). To convert it, run ` +
+      `the data directory ${dataDir} contains data in etcd's format (${database}). To convert it, run ` +
         "'etcdctl snapshot save FILE' while that etcd runs and 'kubelab etcd-lite restore FILE --data-dir NEW …', " +
         `or, once it is stopped, 'kubelab etcd-lite restore ${database} --skip-hash-check --data-dir NEW …'`,
     );
