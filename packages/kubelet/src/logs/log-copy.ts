@@ -1,8 +1,9 @@
 import { appendFile, mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { Writable } from 'node:stream';
+import type { Writable } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
 import { sizeOf } from '../files.ts';
+import { sinkOf } from '../runtime/sinks.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { rotate } from './rotate.ts';
 
@@ -52,14 +53,12 @@ export class LogCopy {
 
   #sink(stream: string, after: string | undefined): Writable {
     let rest = Buffer.alloc(0);
-    return new Writable({
-      write: (chunk: Buffer, _encoding, done) => {
-        rest = Buffer.concat([rest, chunk]);
-        const end = rest.lastIndexOf(0x0a) + 1;
-        const whole = rest.subarray(0, end);
-        rest = rest.subarray(end);
-        this.#append(criLines(whole, stream, after)).then(() => done(), done);
-      },
+    return sinkOf((chunk) => {
+      rest = Buffer.concat([rest, chunk]);
+      const end = rest.lastIndexOf(0x0a) + 1;
+      const whole = rest.subarray(0, end);
+      rest = rest.subarray(end);
+      return this.#append(criLines(whole, stream, after));
     });
   }
 

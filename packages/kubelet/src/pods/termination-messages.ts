@@ -1,5 +1,5 @@
-import { Writable } from 'node:stream';
 import { containerNamed, type PodObject, type PodRuntime } from '../core/types.ts';
+import { sinkOf } from '../runtime/sinks.ts';
 import type { PodDeps } from './deps.ts';
 
 const FALLBACK_LINES = 80;
@@ -25,11 +25,8 @@ export async function readTerminationMessages(
 
 async function logTail(deps: PodDeps, id: string, tty: boolean): Promise<string> {
   let text = '';
-  const sink = new Writable({
-    write(chunk: Buffer, _encoding, done) {
-      text = (text + chunk.toString('utf8')).slice(-FALLBACK_BYTES);
-      done();
-    },
+  const sink = sinkOf((chunk) => {
+    text = (text + chunk.toString('utf8')).slice(-FALLBACK_BYTES);
   });
   const options = { follow: false, timestamps: false, tailLines: FALLBACK_LINES, sinceMs: undefined, tty };
   await deps.runtime.logs(id, options, { stdout: sink, stderr: sink }, AbortSignal.timeout(5_000));

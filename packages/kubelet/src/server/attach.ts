@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
 import { missedOutput } from '../core/join-output.ts';
-import { write } from '../runtime/docker/demux.ts';
+import { sinkOf, write } from '../runtime/sinks.ts';
 import type { ContainerRecord, LogSinks, Runtime, StreamIo } from '../runtime/types.ts';
 import { flushed, HeldOutput } from './held-output.ts';
 
@@ -139,13 +139,10 @@ type Skipping = (to: {
 function skipping(bytes: number): Skipping {
   let left = bytes;
   const sink = (target: Writable | undefined) =>
-    new Writable({
-      write(chunk: Buffer, _encoding, done) {
-        const piece = chunk.subarray(Math.min(left, chunk.length));
-        left -= chunk.length - piece.length;
-        if (target === undefined || piece.length === 0) done();
-        else write(target, piece).then(() => done(), done);
-      },
+    sinkOf((chunk) => {
+      const piece = chunk.subarray(Math.min(left, chunk.length));
+      left -= chunk.length - piece.length;
+      return target === undefined || piece.length === 0 ? undefined : write(target, piece);
     });
   return ({ stdout, stderr }) => ({ stdout: sink(stdout), stderr: sink(stderr) });
 }

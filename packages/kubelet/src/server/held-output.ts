@@ -1,5 +1,5 @@
 import { Writable } from 'node:stream';
-import { write } from '../runtime/docker/demux.ts';
+import { write } from '../runtime/sinks.ts';
 
 /** Beyond this size, the writer is blocked. */
 const HELD_BYTES_MAX = 1024 * 1024;

@@ -1,17 +1,15 @@
 import { Writable } from 'node:stream';
-import { write } from '../../runtime/docker/demux.ts';
+import { sinkOf, write } from '../../runtime/sinks.ts';
 
 const HEADER_BYTES = 8;
 
 /** Multiplexes stdout (1) and stderr (2) as Docker does, with a header that has the stream number, three zeroes and the length. */
 export function muxed(target: Writable, stream: 1 | 2): Writable {
-  return new Writable({
-    write(chunk: Buffer, _encoding, done) {
-      const header = Buffer.alloc(HEADER_BYTES);
-      header[0] = stream;
-      header.writeUInt32BE(chunk.length, 4);
-      write(target, Buffer.concat([header, chunk])).then(() => done(), done);
-    },
+  return sinkOf((chunk) => {
+    const header = Buffer.alloc(HEADER_BYTES);
+    header[0] = stream;
+    header.writeUInt32BE(chunk.length, 4);
+    return write(target, Buffer.concat([header, chunk]));
   });
 }
 

@@ -3,7 +3,7 @@ import { watch } from 'node:fs';
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { write } from '../docker/demux.ts';
+import { write } from '../sinks.ts';
 import type { LogOptions, LogSinks } from '../types.ts';
 
 export interface LogEntry {

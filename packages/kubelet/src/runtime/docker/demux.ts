@@ -1,4 +1,5 @@
-import { Writable } from 'node:stream';
+import type { Writable } from 'node:stream';
+import { sinkOf, write } from '../sinks.ts';
 
 const HEADER_BYTES = 8;
 const STDERR = 2;
@@ -26,11 +27,9 @@ export function demuxer(
   let toSkip = 0;
   /** Streams whose last piece was not the end of a line. */
   const unended = new Set<number>();
-  return new Writable({
-    write(chunk: Buffer, _encoding, done) {
-      pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
-      drain().then(() => done(), done);
-    },
+  return sinkOf((chunk) => {
+    pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
+    return drain();
   });
 
   async function drain(): Promise<void> {
@@ -56,18 +55,4 @@ export function demuxer(
       if (target !== undefined && text.length > 0) await write(target, text);
     }
   }
-}
-
-/** Resolves when the sink has drained. */
-export function write(sink: Writable, piece: Buffer): Promise<void> {
-  if (sink.destroyed || sink.write(piece)) return Promise.resolve();
-  return new Promise((resolve) => {
-    const go = () => {
-      sink.off('drain', go);
-      sink.off('close', go);
-      resolve();
-    };
-    sink.once('drain', go);
-    sink.once('close', go);
-  });
 }

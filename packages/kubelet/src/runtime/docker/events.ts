@@ -1,6 +1,7 @@
 import { LABEL } from '../../core/names.ts';
 import type { RuntimeEvent } from '../types.ts';
 import { call, type Engine } from './engine.ts';
+import { linesOf } from './progress.ts';
 
 const TYPES: Readonly<Record<string, RuntimeEvent['type']>> = {
   start: 'started',
@@ -15,8 +16,6 @@ interface EngineEvent {
   readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> };
 }
 
-const LINE_BYTES_MAX = 1024 * 1024;
-
 /** Follows the engine's events for this node's containers until the connection ends. */
 export async function watchEvents(
   engine: Engine,
@@ -29,15 +28,10 @@ export async function watchEvents(
   );
   const stop = () => (stream as unknown as { destroy(): void }).destroy(); // the type declaration is that of an older interface
   signal.addEventListener('abort', stop, { once: true });
-  let rest = '';
   try {
-    for await (const chunk of stream) {
-      const lines = (rest + chunk.toString()).split('\n');
-      rest = (lines.pop() ?? '').slice(0, LINE_BYTES_MAX);
-      for (const line of lines) {
-        const event = parseEvent(line);
-        if (event !== undefined) onEvent(event);
-      }
+    for await (const line of linesOf(stream)) {
+      const event = parseEvent(line);
+      if (event !== undefined) onEvent(event);
     }
   } catch {
     // If the engine becomes unavailable, that is treated like the end of the stream, and the caller reconnects.
@@ -46,8 +40,7 @@ export async function watchEvents(
   }
 }
 
-export function parseEvent(line: string): RuntimeEvent | undefined {
-  if (line.trim() === '') return undefined;
+function parseEvent(line: string): RuntimeEvent | undefined {
   const { Action, Actor } = JSON.parse(line) as EngineEvent;
   const type = TYPES[Action ?? ''];
   const podUid = Actor?.Attributes?.[LABEL.podUid];

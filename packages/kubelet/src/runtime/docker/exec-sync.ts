@@ -1,6 +1,6 @@
-import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { TIMER_MS_MAX } from '@kubelab/component-base';
+import { sinkOf } from '../sinks.ts';
 import type { ExecResult } from '../types.ts';
 import { killProcessTree } from '../processes.ts';
 import { demuxer } from './demux.ts';
@@ -21,11 +21,8 @@ export async function execSync(
   );
   const connection = await call(exec.start({ hijack: true, stdin: false }));
   let output = '';
-  const keep = new Writable({
-    write(chunk: Buffer, _encoding, done) {
-      if (output.length < EXEC_OUTPUT_BYTES_MAX) output += chunk.toString('utf8');
-      done();
-    },
+  const keep = sinkOf((chunk) => {
+    if (output.length < EXEC_OUTPUT_BYTES_MAX) output += chunk.toString('utf8');
   });
   const timeout = AbortSignal.timeout(Math.min(timeoutMs, TIMER_MS_MAX));
   const stop = () => connection.destroy();

@@ -7,7 +7,7 @@ interface ProgressLine {
   readonly errorDetail?: { readonly message?: string };
 }
 
-/** Each line reports one step, so a line that is longer than this is not a progress report. */
+/** Each line reports one step or one event, so a line that is longer than this is neither. */
 const LINE_CHARS_MAX = 1024 * 1024;
 
 /**
@@ -16,22 +16,25 @@ const LINE_CHARS_MAX = 1024 * 1024;
  */
 export async function readProgress(progress: AsyncIterable<unknown>): Promise<string[]> {
   const said: string[] = [];
-  let rest = '';
-  const take = (line: string) => {
-    if (line.trim() === '') return;
+  for await (const line of linesOf(progress)) {
     const { stream, status, error, errorDetail } = parse(line);
     const problem = errorDetail?.message ?? error;
     if (problem !== undefined) throw new RuntimeError('refused', problem.trim());
     const text = (stream ?? status ?? '').trim();
     if (text !== '') said.push(text);
-  };
-  for await (const chunk of progress) {
+  }
+  return said;
+}
+
+/** The non-empty lines of a stream from the engine. */
+export async function* linesOf(stream: AsyncIterable<unknown>): AsyncGenerator<string> {
+  let rest = '';
+  for await (const chunk of stream) {
     const lines = (rest + String(chunk)).split('\n');
     rest = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX);
-    for (const line of lines) take(line);
+    yield* lines.filter((line) => line.trim() !== '');
   }
-  take(rest);
-  return said;
+  if (rest.trim() !== '') yield rest;
 }
 
 function parse(line: string): ProgressLine {

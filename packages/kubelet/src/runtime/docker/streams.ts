@@ -1,12 +1,13 @@
 /** Exec, attach and logs: connects the engine's hijacked connections with the streams of a session. */
 import { existsSync } from 'node:fs';
-import { readLog } from '../cri/log-file.ts';
-import { JSON_LOGS } from './json-logs.ts';
-import { Writable, type Duplex, type Readable } from 'node:stream';
+import type { Duplex, Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { readLog } from '../cri/log-file.ts';
+import { sinkOf, write } from '../sinks.ts';
 import type { LogOptions, LogSinks, StreamIo } from '../types.ts';
-import { demuxer, write } from './demux.ts';
+import { demuxer } from './demux.ts';
 import { call, type Engine, runtimeError } from './engine.ts';
+import { JSON_LOGS } from './json-logs.ts';
 
 export async function exec(
   engine: Engine,
@@ -50,31 +51,33 @@ export async function attach(engine: Engine, id: string, io: StreamIo): Promise<
 
 /** Copies in both directions until the engine ends its side or the client disconnects. */
 async function pipeSession(connection: Duplex, tty: boolean, io: StreamIo): Promise<void> {
-  const stop = () => connection.destroy();
-  io.signal.addEventListener('abort', stop, { once: true });
   // Only the engine ends the session. The end of stdin half-closes the connection; an error means that the client has disconnected.
   io.stdin?.pipe(connection);
   connection.on('error', () => undefined);
   try {
-    const sink = tty ? passThrough(io.stdout) : demuxer(io.stdout, io.stderr);
-    await pipeline(connection as Readable, sink, { end: true });
-  } catch (error) {
-    if (!io.signal.aborted && !isConnectionEnd(error)) throw error;
+    await copy(connection, tty ? passThrough(io.stdout) : demuxer(io.stdout, io.stderr), io.signal);
   } finally {
-    io.signal.removeEventListener('abort', stop);
     io.stdin?.unpipe(connection);
     connection.destroy();
   }
 }
 
+/** Copies the engine's output until it ends or the client disconnects. Neither is an error. */
+async function copy(source: Readable, sink: Writable, signal: AbortSignal): Promise<void> {
+  const stop = () => source.destroy();
+  signal.addEventListener('abort', stop, { once: true });
+  try {
+    await pipeline(source, sink);
+  } catch (error) {
+    if (!signal.aborted && !isConnectionEnd(error)) throw error;
+  } finally {
+    signal.removeEventListener('abort', stop);
+  }
+}
+
 /** With a terminal there is only one stream, without headers. */
 function passThrough(stdout: Writable | undefined): Writable {
-  return new Writable({
-    write(chunk: Buffer, _encoding, done) {
-      if (stdout === undefined) done();
-      else write(stdout, chunk).then(() => done(), done);
-    },
-  });
+  return sinkOf((chunk) => stdout && write(stdout, chunk));
 }
 
 /** If a process ends before it has read all of stdin, the connection is reset. */
@@ -116,20 +119,10 @@ async function logsOfEngine(
   const container = engine.getContainer(id);
   // Always requested as a stream (`follow` decides when it ends), because the other form would keep the whole log in memory.
   const source = await call(logStream(container, { ...common, follow: options.follow }));
-  const stop = () => source.destroy();
-  signal.addEventListener('abort', stop, { once: true });
-  try {
-    await pipeline(
-      source,
-      options.tty
-        ? passThrough(out.stdout)
-        : demuxer(out.stdout, out.stderr, { hasTimestamps: options.timestamps }),
-    );
-  } catch (error) {
-    if (!signal.aborted && !isConnectionEnd(error)) throw error;
-  } finally {
-    signal.removeEventListener('abort', stop);
-  }
+  const sink = options.tty
+    ? passThrough(out.stdout)
+    : demuxer(out.stdout, out.stderr, { hasTimestamps: options.timestamps });
+  await copy(source, sink, signal);
 }
 
 /** dockerode reads a whole log into memory unless it is followed, so this makes the same request as a stream. */
