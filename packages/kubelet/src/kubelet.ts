@@ -61,7 +61,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
   const prober = new Prober({ ...context, hostIp: context.facts.hostIp });
   const headers = manifestHeaders(flags);
   const mirrors = new MirrorPods({ ...context, reporter });
-  const statuses = new StatusWriter(client, clock, log, (pod) => mirrors.target(pod));
+  const statuses = new StatusWriter(context, (pod) => mirrors.target(pod));
   const pods = new PodManager({
     ...context,
     reporter,

@@ -48,7 +48,8 @@ async function clientIdentity(context: Context, wanted: WantedCertificate): Prom
   if (bootstrapKubeconfig !== undefined && (issued === undefined || isOver || !existsSync(kubeconfig)))
     await bootstrap(context, wanted, bootstrapKubeconfig);
   const config = await loadKubeconfig(kubeconfig, { servers, userAgent: USER_AGENT });
-  const given = config.cert === undefined ? undefined : describe(kubeconfig, text(config.cert));
+  const given =
+    config.cert === undefined ? undefined : describe(kubeconfig, Buffer.from(config.cert).toString());
   const current = await readCertificateFile(wanted.path);
   if (current === undefined || (given !== undefined && given.notAfterMs >= current.notAfterMs))
     return { config, certificate: given };
@@ -88,14 +89,10 @@ function joinedKubeconfig({ servers, ca, serverName }: ClientConfig, certificate
     cluster: 'lab',
     server: servers[0] ?? '',
     user: 'kubelet',
-    ca: ca === undefined ? undefined : text(ca),
+    ca: ca === undefined ? undefined : Buffer.from(ca).toString(),
     certificateFile,
     tlsServerName: serverName,
   });
-}
-
-function text(value: string | Uint8Array): string {
-  return typeof value === 'string' ? value : Buffer.from(value).toString('utf8');
 }
 
 /** A client whose underlying client can be replaced when the certificate was renewed. */

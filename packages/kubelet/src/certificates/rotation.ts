@@ -1,11 +1,9 @@
-import { type Clock, errorMessage, type Logger, type Random, TIMER_MS_MAX } from '@kubelab/component-base';
+import { errorMessage, TIMER_MS_MAX } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import type { CertificateFile } from './certificate-file.ts';
 
-export interface RotationOptions {
+export interface RotationOptions extends Pick<KubeletContext, 'clock' | 'log' | 'random'> {
   readonly what: string;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly random: Random;
   request(): Promise<CertificateFile>;
   onRenewed(certificate: CertificateFile): void;
 }

@@ -1,7 +1,6 @@
 import { isIP } from 'node:net';
 import { Node } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
-import type { Clock, Logger, Random } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import { readCertificateFile } from './certificate-file.ts';
 import { requestCertificate } from './request-certificate.ts';
 import { rotate } from './rotation.ts';
@@ -9,13 +8,9 @@ import { rotate } from './rotation.ts';
 export const SERVING_SIGNER = 'kubernetes.io/kubelet-serving';
 const NODE_POLL_MS = 250;
 
-export interface ServingOptions {
+export interface ServingOptions
+  extends Pick<KubeletContext, 'nodeName' | 'client' | 'clock' | 'log' | 'random'> {
   readonly path: string;
-  readonly nodeName: string;
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly random: Random;
   readonly signal: AbortSignal;
 }
 

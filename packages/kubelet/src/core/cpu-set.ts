@@ -1,14 +1,13 @@
+import { splitList } from '@kubelab/component-base/ip';
+
 /** Sets of CPUs in the kernel's list format: `0-3,8`. */
 export type CpuSet = ReadonlySet<number>;
 
 /** Throws if the text is not a list of CPUs. */
 export function parseCpuSet(text: string): CpuSet {
   const found = new Set<number>();
-  for (const part of text
-    .trim()
-    .split(',')
-    .filter((word) => word.trim() !== '')) {
-    const [, first = '', last = first] = /^\s*(\d{1,5})(?:-(\d{1,5}))?\s*$/.exec(part) ?? [];
+  for (const part of splitList(text)) {
+    const [, first = '', last = first] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(part) ?? [];
     if (first === '' || Number(last) < Number(first))
       throw new Error(`"${text}" is not a list of CPUs such as 0-3,8`);
     for (let id = Number(first); id <= Number(last); id++) found.add(id);

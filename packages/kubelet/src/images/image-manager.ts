@@ -1,11 +1,12 @@
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
+import type { KubeletContext } from '../context.ts';
 import { Backoff } from '../core/backoff.ts';
 import { credentialsFor, parseDockerConfig } from '../core/credentials.ts';
 import { imageNameProblem, pullPolicyOf } from '../core/image-names.ts';
-import type { ContainerSpec, PodEvent, PodObject } from '../core/types.ts';
+import type { ContainerSpec, PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
-import type { ImageInfo, Runtime } from '../runtime/types.ts';
+import type { ImageInfo } from '../runtime/types.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
 import { ANY_ID, type ImageScope, type ImageSource } from './image-sources.ts';
 
@@ -21,14 +22,10 @@ export class ImageError extends Error {
   }
 }
 
-export interface ImageManagerOptions {
-  readonly runtime: Runtime;
+export interface ImageManagerOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event'> {
   readonly sources: readonly ImageSource[];
   readonly objects: ObjectStore;
-  readonly clock: Clock;
-  readonly log: Logger;
   readonly flags: Pick<KubeletFlags, 'serialize-image-pulls'>;
-  readonly event: PodEvent;
 }
 
 const PARALLEL_PULLS = 3;

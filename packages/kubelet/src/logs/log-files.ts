@@ -1,20 +1,18 @@
 import { mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
 import type { PodObject } from '../core/types.ts';
 import { sizeOf } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { repeat } from '../loops.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
-import type { ContainerRecord, Runtime } from '../runtime/types.ts';
+import type { ContainerRecord } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
 import { rotate } from './rotate.ts';
 
-export interface LogFilesOptions {
-  readonly runtime: Runtime;
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface LogFilesOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   readonly flags: Pick<KubeletFlags, 'pod-logs-dir'>;
   readonly workers: Pick<PodWorkers, 'knowsAllPods' | 'pods' | 'containers'>;
 }

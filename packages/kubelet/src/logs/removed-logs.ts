@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path';
 import { bytesOf } from '@kubelab/api';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { Semaphore } from '@kubelab/component-base/semaphore';
 import { containerLogPath, podLogFolder } from '../core/names.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
@@ -54,7 +55,7 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
   if (runtime.isHollow || bytesMax === 0) return runtime;
   const store: Store = { ...options, bytesMax, folder: logPlaces(flags).removedPods, sizes: new Map() };
   /** One at a time, so that the size does not change while it is measured. */
-  let clearing = Promise.resolve();
+  const clearing = new Semaphore(1);
   return {
     ...runtime,
     async removeContainer(id) {
@@ -62,9 +63,7 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
         const record = await runtime.containerStatus(id);
         if (record.startedAtMs !== undefined && record.state === 'exited') {
           await keep(store, record);
-          const turn = clearing.then(() => makeRoom(store, podLogFolder(record.pod)));
-          clearing = turn.catch(() => undefined);
-          await turn;
+          await clearing.run(() => makeRoom(store, podLogFolder(record.pod)));
         }
       } catch (error) {
         // The container is removed even if its log could not be kept.

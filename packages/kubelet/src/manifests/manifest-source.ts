@@ -1,17 +1,14 @@
 import { watch } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { every } from '../loops.ts';
 import { readManifest } from './read-manifest.ts';
 
-export interface ManifestOptions {
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly nodeName: string;
-  readonly flags: KubeletFlags;
+export interface ManifestOptions extends Pick<KubeletContext, 'clock' | 'log' | 'nodeName' | 'flags'> {
   readonly headers: Record<string, string>;
   /** Called with all static pods whenever something has changed. */
   onPods(pods: readonly PodObject[]): void;

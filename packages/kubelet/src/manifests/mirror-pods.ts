@@ -1,17 +1,12 @@
 import { ignoring, isStatus, objectKey, Pod } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import { isStaticPod, mirroredUid, mirrorOf } from '../core/static-pod.ts';
 import type { PodObject } from '../core/types.ts';
 import type { NodeReporter } from '../node/node-reporter.ts';
-import type { PodWorkers } from '../pods/pod-workers.ts';
 
-export interface MirrorPodsOptions {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface MirrorPodsOptions extends Pick<KubeletContext, 'client' | 'clock' | 'log' | 'workers'> {
   readonly reporter: Pick<NodeReporter, 'node'>;
-  readonly workers: PodWorkers;
 }
 
 const RETRY_MS = 2_000;

@@ -1,6 +1,6 @@
 import { ignoring, isStatus, Lease } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
-import { type Clock, type Logger, msToBeat, rfc3339Micro } from '@kubelab/component-base';
+import { msToBeat, rfc3339Micro } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { NodeReporter } from './node-reporter.ts';
 
@@ -17,11 +17,7 @@ const TIMEOUT_FACTOR = 4;
 /** The decay factor for the slowest recent duration, applied at each renewal. */
 const MEMORY_SHARE = 0.8;
 
-export interface NodeLeaseOptions {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly nodeName: string;
+export interface NodeLeaseOptions extends Pick<KubeletContext, 'client' | 'clock' | 'log' | 'nodeName'> {
   readonly flags: Pick<KubeletFlags, 'node-lease-duration-seconds'>;
   /** The Node owns its lease, so that both are deleted together. */
   readonly reporter: Pick<NodeReporter, 'node'>;

@@ -24,7 +24,6 @@ import {
 } from '../core/node-status.ts';
 import type { NodeObject } from '../core/types.ts';
 import { Pause } from '../loops.ts';
-import type { Runtime } from '../runtime/types.ts';
 
 /** What other parts of the kubelet know about the node. */
 export interface NodeState {
@@ -239,7 +238,8 @@ export class NodeReporter {
       kubeletVersion: this.#context.kubeletVersion ?? KUBERNETES_VERSION,
       hasPodCidr: podCidr.cidr !== undefined,
       cniPlugin: this.#context.usesCniPlugin ? { problem: await this.#networkProblem() } : undefined,
-      images: this.#state.runtimeVersion === undefined ? [] : await images(runtime),
+      // If listing fails, the engine is unavailable, which the Ready condition reports.
+      images: this.#state.runtimeVersion === undefined ? [] : await runtime.listImages().catch(() => []),
       previous: node?.status,
       nowMs: clock.now(),
     };
@@ -292,12 +292,4 @@ function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): No
     nodeInfo,
     volumesInUse,
   };
-}
-
-async function images(runtime: Runtime) {
-  try {
-    return await runtime.listImages();
-  } catch {
-    return []; // the engine is unavailable, which the Ready condition reports
-  }
 }

@@ -1,5 +1,6 @@
-import { readFile, statfs } from 'node:fs/promises';
+import { statfs } from 'node:fs/promises';
 import type { Measurement, Measurements } from '../core/eviction-thresholds.ts';
+import { textOrEmpty } from '../files.ts';
 import type { ContainerStats } from '../runtime/types.ts';
 
 export interface NodeSignalsOptions {
@@ -54,17 +55,9 @@ async function memorySignal(options: NodeSignalsOptions): Promise<Measurement | 
 
 /** A node has no PID limit of its own, so both figures are those of the machine. */
 async function processSignal(): Promise<Measurement | undefined> {
-  const [load, max] = await Promise.all([read('/proc/loadavg'), read('/proc/sys/kernel/pid_max')]);
-  const running = Number(/ \d+\/(\d+) /.exec(load ?? '')?.[1]);
-  const capacity = Number(max);
+  const running = Number(/ \d+\/(\d+) /.exec(await textOrEmpty('/proc/loadavg'))?.[1]);
+  const capacity = Number.parseInt(await textOrEmpty('/proc/sys/kernel/pid_max'), 10);
   return Number.isNaN(running) || Number.isNaN(capacity)
     ? undefined
     : { available: capacity - running, capacity };
-}
-
-async function read(path: string): Promise<string | undefined> {
-  return readFile(path, 'utf8').then(
-    (text) => text.trim(),
-    () => undefined, // this kernel does not provide the file
-  );
 }

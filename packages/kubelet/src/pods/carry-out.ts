@@ -4,7 +4,6 @@ import { goDuration } from '../core/backoff.ts';
 import type { KillAction, PodPlan, StartAction } from '../core/plan-pod.ts';
 import type { PodObject, PodRuntime } from '../core/types.ts';
 import { type ContainerRecord, RuntimeError } from '../runtime/types.ts';
-import { SetUpError } from '../volumes/volume-manager.ts';
 import { type PodDeps, podText } from './deps.ts';
 import type { PodView } from './pod-view.ts';
 import { runSandbox } from './run-sandbox.ts';
@@ -163,7 +162,7 @@ function sandboxFailed({ deps, view, waker }: Worker, error: unknown): undefined
 }
 
 export function volumesFailed({ deps, view, waker }: Worker, error: unknown): undefined {
-  const message = error instanceof SetUpError ? error.message : errorMessage(error);
+  const message = errorMessage(error);
   deps.event(view.pod, 'Warning', 'FailedMount', message);
   deps.log.warn('failed to set up volumes', { pod: view.pod.metadata.name, err: message });
   waker.failed(WHOLE_POD);
@@ -187,12 +186,7 @@ export async function killContainer(
     liveness: `Container ${spec.name} failed liveness probe, will be restarted`,
     startup: `Container ${spec.name} failed startup probe, will be restarted`,
   }[reason];
-  const probe = {
-    changed: undefined,
-    resized: undefined,
-    liveness: spec.livenessProbe,
-    startup: spec.startupProbe,
-  }[reason];
+  const probe = reason === 'liveness' || reason === 'startup' ? spec[`${reason}Probe`] : undefined;
   if (reason === 'changed' || reason === 'resized') view.replaced.add(record.id);
   const grace =
     probe?.terminationGracePeriodSeconds ??

@@ -1,10 +1,7 @@
-import type { Clock, Logger } from '@kubelab/component-base';
-import type { PodListing, Runtime, RuntimeEvent, StateEntry } from '../runtime/types.ts';
+import type { KubeletContext } from '../context.ts';
+import type { PodListing, RuntimeEvent, StateEntry } from '../runtime/types.ts';
 
-export interface PlegOptions {
-  readonly runtime: Runtime;
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   /** Interval at which all states are compared, in case an event was lost. */
   readonly relistMs: number;
   /** Called when the runtime has become available, with all of this node's pods in it. */

@@ -1,10 +1,10 @@
-import { isPodTerminal, isStatus, Pod } from '@kubelab/api';
+import { ignoring, isPodTerminal, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
-import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
+import { noRuntime, type PodObject, type PodRuntime, type VolumeSpec } from '../core/types.ts';
 import { RuntimeError, type RuntimeEvent } from '../runtime/types.ts';
 import { nodeRefusal, partRefusal } from './admit-pod.ts';
 import { carryOut, GRACE_SECONDS_DEFAULT, restartAll, volumesFailed, type Worker } from './carry-out.ts';
@@ -347,18 +347,14 @@ export class PodWorker implements WorkerHandle {
   async #deleteFromApi(): Promise<void> {
     const { name, namespace } = this.pod.metadata;
     const preconditions = { uid: this.uid };
-    try {
-      await this.#deps.client.delete(Pod, { name, namespace }, { gracePeriodSeconds: 0, preconditions });
-    } catch (error) {
-      if (!isStatus(error, 'NotFound', 'Conflict')) throw error; // the pod is already deleted, or has been replaced
-    }
+    await this.#deps.client
+      .delete(Pod, { name, namespace }, { gracePeriodSeconds: 0, preconditions })
+      .catch(ignoring('NotFound', 'Conflict')); // the pod is already deleted, or has been replaced
   }
 
   #forget(): void {
-    const { backoff, images, prober, statuses, tokens } = this.#deps;
-    this.#loop = 'stopped';
-    this.#waker.stop();
-    prober.stopPod(this.uid);
+    const { backoff, images, statuses, tokens } = this.#deps;
+    this.stop();
     backoff.forget(`${this.uid}/`);
     images.forget(this.uid);
     tokens.forget(this.uid);
@@ -379,15 +375,12 @@ function changeableFields({ metadata: { labels, annotations } }: PodObject): str
   return JSON.stringify([labels, annotations]);
 }
 
-function isClaimed({
-  ephemeral,
-  persistentVolumeClaim,
-}: NonNullable<PodObject['spec']['volumes']>[number]): boolean {
+function isClaimed({ ephemeral, persistentVolumeClaim }: VolumeSpec): boolean {
   return ephemeral !== undefined || persistentVolumeClaim !== undefined;
 }
 
 /** Whether the volume can change through the API: its content, the size of its claim, or the tokens that its driver gets. */
-function isFromApi(volume: NonNullable<PodObject['spec']['volumes']>[number]): boolean {
+function isFromApi(volume: VolumeSpec): boolean {
   const { configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi } = volume;
   return [configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi].some(
     (source) => source !== undefined,

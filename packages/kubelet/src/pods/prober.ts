@@ -1,14 +1,9 @@
 import { Origin } from '@kubelab/client';
-import { type Clock, type Logger, Tally, type Timer } from '@kubelab/component-base';
+import { Tally, type Timer } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import type { ProbeResults } from '../core/plan-pod.ts';
-import {
-  type ContainerSpec,
-  podContainers,
-  type PodEvent,
-  type PodObject,
-  type PodRuntime,
-} from '../core/types.ts';
-import type { ContainerRecord, Runtime } from '../runtime/types.ts';
+import { type ContainerSpec, podContainers, type PodObject, type PodRuntime } from '../core/types.ts';
+import type { ContainerRecord } from '../runtime/types.ts';
 import { runHandler } from './handlers.ts';
 import type { PodWorkers } from './pod-workers.ts';
 
@@ -42,14 +37,10 @@ interface Probed {
   isTerminating?: boolean;
 }
 
-export interface ProberOptions {
-  readonly runtime: Runtime;
-  readonly clock: Clock;
-  readonly log: Logger;
+export interface ProberOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event'> {
   readonly hostIp: string;
   /** A pod gets another pass when one of its results has changed. */
   readonly workers: Pick<PodWorkers, 'onProbeResult'>;
-  readonly event: PodEvent;
 }
 
 /**
@@ -123,7 +114,7 @@ export class Prober implements ProbeResults {
     this.#probed.set(record.id, probed);
     const ageMs = this.#options.clock.now() - (record.startedAtMs ?? record.createdAtMs);
     for (const kind of KINDS) {
-      const spec = specOf(container, kind);
+      const spec = container[`${kind}Probe`];
       if (spec === undefined) continue;
       const passes =
         kind === 'liveness' ? true : kind === 'readiness' ? wasReady : wasReady ? true : undefined;
@@ -208,7 +199,7 @@ export class Prober implements ProbeResults {
   /** After the startup probe has succeeded, the readiness probe runs immediately instead of after the rest of its period. */
   #probeImmediately(id: string, probed: Probed): void {
     const readiness = probed.verdicts.get('readiness');
-    const spec = specOf(probed.container, 'readiness');
+    const spec = probed.container.readinessProbe;
     if (readiness === undefined || spec === undefined) return;
     readiness.timer?.cancel();
     this.#schedule(id, probed, 'readiness', spec, 0);
@@ -221,9 +212,4 @@ export class Prober implements ProbeResults {
     for (const verdict of probed.verdicts.values()) verdict.timer?.cancel();
     this.#probed.delete(id);
   }
-}
-
-function specOf(container: ContainerSpec, kind: ProbeKind): ProbeSpec | undefined {
-  if (kind === 'startup') return container.startupProbe;
-  return kind === 'liveness' ? container.livenessProbe : container.readinessProbe;
 }

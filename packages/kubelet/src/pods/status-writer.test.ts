@@ -11,7 +11,7 @@ function setUp() {
   const client = new FakeKubeClient({ clock });
   const [pod] = client.seed(Pod, { metadata: { name: 'p', namespace: 'default' }, spec: { containers: [] } });
   assert.ok(pod !== undefined);
-  const writer = new StatusWriter(client, clock, silentLogger);
+  const writer = new StatusWriter({ client, clock, log: silentLogger });
   const status = () => client.find(Pod, 'default/p')?.status;
   return { clock, client, pod, writer, status };
 }

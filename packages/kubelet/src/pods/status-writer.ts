@@ -1,6 +1,6 @@
 import { getCondition, isStatus, Pod, semanticEqual } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
-import { type Clock, type Logger, Tally } from '@kubelab/component-base';
+import { Tally } from '@kubelab/component-base';
+import type { KubeletContext } from '../context.ts';
 import { isOwnCondition, mergeConditions } from '../core/pod-conditions.ts';
 import { newTerminations } from '../core/terminations.ts';
 import type { PodObject, PodStatus } from '../core/types.ts';
@@ -15,6 +15,8 @@ interface Pending {
   isWriting: boolean;
   running: Promise<void>;
 }
+
+type WriterDeps = Pick<KubeletContext, 'client' | 'clock' | 'log'>;
 
 const RETRY_MS = 1_000;
 /** Fields that may be missing in a later status, and have to be set to null in a merge patch. */
@@ -39,24 +41,15 @@ export class StatusWriter {
     'kubelet_terminated_containers_total',
     'Containers that have terminated.',
   );
-  readonly #client: KubeClient;
-  readonly #clock: Clock;
-  readonly #log: Logger;
+  readonly #deps: WriterDeps;
   readonly #target: (pod: PodObject) => PodObject | undefined;
   readonly #pending = new Map<string, Pending>();
   #isStopped = false;
 
   /** `target` returns the API object to which a pod's status is written, or undefined if there is none. */
-  constructor(
-    client: KubeClient,
-    clock: Clock,
-    log: Logger,
-    target: (pod: PodObject) => PodObject | undefined = (pod) => pod,
-  ) {
-    this.#client = client;
+  constructor(deps: WriterDeps, target: (pod: PodObject) => PodObject | undefined = (pod) => pod) {
+    this.#deps = deps;
     this.#target = target;
-    this.#clock = clock;
-    this.#log = log;
   }
 
   set(pod: PodObject, status: PodStatus): void {
@@ -117,8 +110,8 @@ export class StatusWriter {
         entry.written = text;
       } catch (error) {
         if (isStatus(error, 'NotFound', 'Conflict')) return; // the pod is gone, or another one has its name
-        this.#log.warn('failed to update the pod status', { pod: entry.pod.metadata.name, err: error });
-        await this.#clock.sleep(RETRY_MS);
+        this.#deps.log.warn('failed to update the pod status', { pod: entry.pod.metadata.name, err: error });
+        await this.#deps.clock.sleep(RETRY_MS);
       }
     }
   }
@@ -130,7 +123,7 @@ export class StatusWriter {
     } catch (error) {
       if (!isStatus(error, 'Conflict')) throw error;
       const { name, namespace, uid, resourceVersion } = known.metadata;
-      const current = await this.#client.get(Pod, { name, namespace }).catch((refusal: unknown) => {
+      const current = await this.#deps.client.get(Pod, { name, namespace }).catch((refusal: unknown) => {
         // A kubelet may only read the pods of its node, so the name now belongs to another pod.
         throw isStatus(refusal, 'Forbidden') ? error : refusal;
       });
@@ -144,7 +137,7 @@ export class StatusWriter {
     // A merge patch replaces the whole list, so it is only valid for the version from which the conditions of others were taken.
     const conditions = mergeConditions(status.conditions, pod.status?.conditions);
     const cleared = Object.fromEntries(CLEARABLE.map((field) => [field, status[field] ?? null]));
-    return this.#client.patch(
+    return this.#deps.client.patch(
       Pod,
       { name, namespace },
       { metadata: { uid, resourceVersion }, status: { ...status, ...cleared, conditions } }, // STATUS-3, STATUS-5

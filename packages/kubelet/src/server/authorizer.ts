@@ -1,20 +1,12 @@
 import type { IncomingMessage } from 'node:http';
-import { DelegatedAuth, type KubeClient } from '@kubelab/client';
-import type { Clock } from '@kubelab/component-base';
-
-export type Decision =
-  | { readonly type: 'allowed' }
-  | { readonly type: 'unauthorized' }
-  | { readonly type: 'forbidden'; readonly message: string };
+import { DelegatedAuth } from '@kubelab/client';
+import type { KubeletContext } from '../context.ts';
+import { HttpError } from '../http-error.ts';
 
 const API_SERVER_USER = 'kube-apiserver-kubelet-client';
 const ALL_POWERFUL_GROUPS = ['system:masters', 'kubeadm:cluster-admins'];
 
-export interface AuthorizerOptions {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly nodeName: string;
-}
+export type AuthorizerOptions = Pick<KubeletContext, 'client' | 'clock' | 'nodeName'>;
 
 /**
  * Authorizes requests to the kubelet's port. The API server is identified by its certificate; for other users the API server is asked.
@@ -30,20 +22,21 @@ export class Authorizer {
     this.#nodeName = options.nodeName;
   }
 
-  async decide(request: IncomingMessage): Promise<Decision> {
+  /** Throws an `HttpError` with the status 401 or 403 unless the request is allowed. */
+  async authorize(request: IncomingMessage): Promise<void> {
     const user = await this.#auth.identify(request);
-    if (user === undefined) return { type: 'unauthorized' }; // AUTH-1
-    if (user.username === API_SERVER_USER) return { type: 'allowed' };
-    if (user.groups.some((group) => ALL_POWERFUL_GROUPS.includes(group))) return { type: 'allowed' };
+    if (user === undefined) throw new HttpError(401, 'Unauthorized'); // AUTH-1
+    if (user.username === API_SERVER_USER) return;
+    if (user.groups.some((group) => ALL_POWERFUL_GROUPS.includes(group))) return;
     const verb = VERBS[request.method ?? 'GET'] ?? 'get';
     const subresources = subresourcesOf(request.url ?? '/');
     const node = { resource: 'nodes', name: this.#nodeName, version: 'v1' };
     for (const subresource of subresources) {
       const resourceAttributes = { verb, subresource, ...node };
-      if (await this.#auth.mayAccess(user, { resourceAttributes })) return { type: 'allowed' };
+      if (await this.#auth.mayAccess(user, { resourceAttributes })) return;
     }
     const asked = `verb=${verb}, resource=nodes, subresource(s)=[${subresources.join(' ')}]`;
-    return { type: 'forbidden', message: `Forbidden (user=${user.username}, ${asked})` };
+    throw new HttpError(403, `Forbidden (user=${user.username}, ${asked})`);
   }
 }
 

@@ -4,10 +4,8 @@ import { createServer, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import {
-  type Clock,
   errorMessage,
   listen,
-  type Logger,
   METRICS_CONTENT_TYPE,
   metricsText,
   runHealthChecks,
@@ -15,10 +13,11 @@ import {
 } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
+import type { KubeletContext } from '../context.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { PodListing, Runtime } from '../runtime/types.ts';
-import type { Authorizer, Decision } from './authorizer.ts';
+import type { Authorizer } from './authorizer.ts';
 import { HttpError } from '../http-error.ts';
 import { Attacher } from './attach.ts';
 import { isWholeLog, logQuery, runForLog, sendLog } from './logs.ts';
@@ -26,12 +25,11 @@ import { type NodeLogPlaces, serveNodeLogs } from './node-logs.ts';
 import { serveRemoteCommand } from './remote-command.ts';
 import type { MetricsEndpoints } from './metrics/endpoints.ts';
 
-export interface KubeletServerOptions {
+export interface KubeletServerOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   readonly flags: Pick<KubeletFlags, 'address' | 'port' | 'client-ca-file'>;
   readonly certFile: string;
   readonly keyFile: string;
   readonly metrics: MetricsEndpoints;
-  readonly runtime: Runtime;
   readonly nodeLogs: NodeLogPlaces;
   readonly requests: Tally;
   /** Shown as `/configz`. */
@@ -39,8 +37,6 @@ export interface KubeletServerOptions {
   /** The checks of `/healthz`. */
   readonly checks: Readonly<Record<string, () => boolean>>;
   readonly authorizer: Authorizer;
-  readonly clock: Clock;
-  readonly log: Logger;
   pods(): readonly PodObject[];
   find(namespace: string, name: string): PodObject | undefined;
 }
@@ -104,11 +100,7 @@ async function serve(
   try {
     const url = new URL(request.url ?? '/', 'https://kubelet');
     countRequest(options.requests, request.method, url.pathname);
-    const decision = await options.authorizer.decide(request);
-    if (decision.type !== 'allowed') {
-      sendText(response, decision.type === 'unauthorized' ? 401 : 403, decisionText(decision));
-      return;
-    }
+    await options.authorizer.authorize(request);
     await route(options, attacher, url, response);
   } catch (error) {
     const code = error instanceof HttpError ? error.status : 500;
@@ -177,11 +169,7 @@ async function upgrade(
 ): Promise<void> {
   try {
     countRequest(options.requests, request.method, request.url?.split('?')[0]);
-    const decision = await options.authorizer.decide(request);
-    if (decision.type !== 'allowed') {
-      refuseUpgrade(socket, decision.type === 'unauthorized' ? 401 : 403, decisionText(decision));
-      return;
-    }
+    await options.authorizer.authorize(request);
     const url = new URL(request.url ?? '/', 'https://kubelet');
     const [what, namespace, podName, container = ''] = pathOf(url);
     if (what === 'portForward') {
@@ -241,10 +229,6 @@ function podOf(options: KubeletServerOptions, namespace = '', name = ''): PodObj
   const pod = options.find(namespace, name);
   if (pod === undefined) throw new HttpError(404, `pod "${name}" not found`);
   return pod;
-}
-
-function decisionText(decision: Exclude<Decision, { type: 'allowed' }>): string {
-  return decision.type === 'unauthorized' ? 'Unauthorized' : decision.message;
 }
 
 function sendText(response: ServerResponse, code: number, text: string): void {

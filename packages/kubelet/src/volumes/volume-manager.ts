@@ -14,41 +14,31 @@ import {
 import { dirname, join, relative } from 'node:path';
 import type { Readable } from 'node:stream';
 import { bytesOf, podLimits } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
 import { onceWithRetry } from '../loops.ts';
 import type { DeviceMapping, Mount } from '../runtime/types.ts';
 import { unmappedIdProblem } from '../user-namespace.ts';
 import { writeAtomically } from './atomic-writer.ts';
-import type { BlockDevices } from './block-devices.ts';
-import { ClaimedVolumes } from './claimed-volumes.ts';
+import { ClaimedVolumes, type ClaimedVolumesOptions } from './claimed-volumes.ts';
 import { claimOf, unservedSource } from './claims.ts';
-import { contains, type HostPathGuard, setUpHostPath } from './host-path.ts';
+import { contains, setUpHostPath } from './host-path.ts';
 import { diskUsage } from './disk-usage.ts';
-import { type DriverVolumes, missingDriver } from './driver-volumes.ts';
+import { missingDriver } from './driver-volumes.ts';
 import { unpackImage } from './image-volume.ts';
 import { LocalDevices } from './local-devices.ts';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
 import { ownersOf } from './ownership.ts';
 import { type PayloadSources, volumePayload } from './payloads.ts';
-import { cleanFolders, type LabVolumes } from './lab-volumes.ts';
+import { cleanFolders } from './lab-volumes.ts';
 import { mountMemory, unmount } from './pod-mounts.ts';
 import { VolumeError } from './volume-error.ts';
 import { diskFigures, type VolumeUsage } from './volume-usage.ts';
 
-export interface VolumeManagerOptions {
+export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' | 'localDevices'> {
   /** `--root-dir`: all files of a pod are below `pods/<uid>`. */
   readonly rootDir: string;
-  readonly client: KubeClient;
-  readonly guard: HostPathGuard;
   readonly sources: PayloadSources;
-  /** Volumes of the lab's own classes. */
-  readonly labVolumes?: LabVolumes;
-  /** Volumes of CSI drivers. */
-  readonly csi?: () => DriverVolumes | undefined;
-  /** Absent if containers get no block devices, as on a hollow node. */
-  readonly devices?: BlockDevices | undefined;
   /**
    * Whether the node has its own mount namespace. If not, nothing is mounted: secret, tmpfs and NFS volumes are plain folders, and only the
    * owner can access the folder for secrets.
@@ -62,16 +52,6 @@ export interface VolumeManagerOptions {
 
 /** The path of each volume of a pod on the node. */
 export type VolumePaths = ReadonlyMap<string, string>;
-
-/** One of the volumes could not be set up. */
-export class SetUpError extends Error {
-  readonly volume: string;
-  constructor(volume: string, cause: unknown) {
-    super(`MountVolume.SetUp failed for volume "${volume}" : ${errorMessage(cause)}`, { cause });
-    this.name = 'SetUpError';
-    this.volume = volume;
-  }
-}
 
 /**
  * Provides the volumes of pods as folders on the node. The setup is idempotent, and repeating it updates data from the API.
@@ -106,7 +86,8 @@ export class VolumeManager {
         } catch (error) {
           const isInvalid = (error as NodeJS.ErrnoException).code === 'EINVAL';
           const problem = isInvalid ? await unmappedIdProblem(pod) : undefined;
-          throw new SetUpError(volume.name, problem === undefined ? error : new VolumeError(problem));
+          const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${problem ?? errorMessage(error)}`;
+          throw new VolumeError(message, { cause: error });
         }
       }),
     );

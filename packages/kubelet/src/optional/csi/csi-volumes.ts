@@ -9,8 +9,7 @@ import {
   Secret,
   VolumeAttachment,
 } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
-import type { Clock } from '@kubelab/component-base';
+import type { KubeletContext } from '../../context.ts';
 import { secretTexts } from '../../core/env.ts';
 import type { PodObject } from '../../core/types.ts';
 import { missingDriver } from '../../volumes/driver-volumes.ts';
@@ -28,12 +27,9 @@ import {
 } from './csi-request.ts';
 import type { CsiDriver } from './driver.ts';
 
-export interface CsiVolumesOptions {
+export interface CsiVolumesOptions extends Pick<KubeletContext, 'nodeName' | 'client' | 'clock'> {
   /** `/var/lib/kubelet`, the path that drivers use. */
   readonly rootDir: string;
-  readonly nodeName: string;
-  readonly client: KubeClient;
-  readonly clock: Clock;
   readonly tokens: Pick<TokenManager, 'status'>;
   driver(name: string): CsiDriver | undefined;
   /** Called when the result of `inUse` has changed. */

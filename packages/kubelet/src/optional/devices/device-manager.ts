@@ -56,8 +56,6 @@ export class DeviceManager {
   /** Free devices are assigned to one pod at a time. */
   readonly #choosing = new Semaphore(1);
   #allocations: readonly Allocation[] = [];
-  /** Serializes the writes. */
-  #saved: Promise<void> = Promise.resolve();
 
   constructor(options: DeviceManagerOptions) {
     this.#options = options;
@@ -262,12 +260,9 @@ export class DeviceManager {
     const registered = [...this.#plugins].map(
       ([name, plugin]) => [name, [...(plugin?.devices ?? [])]] as const,
     );
-    const write = () =>
-      writeCheckpoint(this.#checkpoint, {
-        allocations: this.#allocations,
-        registered: Object.fromEntries(registered),
-      });
-    this.#saved = this.#saved.then(write, write);
-    return this.#saved;
+    return writeCheckpoint(this.#checkpoint, {
+      allocations: this.#allocations,
+      registered: Object.fromEntries(registered),
+    });
   }
 }

@@ -26,10 +26,11 @@ interface CriImages extends Pick<Runtime, ImageCalls> {
 export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages {
   const image = <T>(rpc: string, request: object): Promise<T> => client.callImages<T>(rpc, request);
 
+  const find = async (name: string) =>
+    (await image<{ image: Image | null }>('ImageStatus', { image: { image: name } })).image;
+
   const images: CriImages = {
     async imageStatus(name) {
-      const find = async (wanted: string) =>
-        (await image<{ image: Image | null }>('ImageStatus', { image: { image: wanted } })).image;
       const found = await find(name);
       if (found !== null) return imageInfo(found);
       const byDigest = digestName(name);
@@ -46,9 +47,7 @@ export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages 
       await appears(byDigest ?? name);
     },
     async exportImage(name) {
-      const { image: found } = await image<{ image: Image | null }>('ImageStatus', {
-        image: { image: name },
-      });
+      const found = await find(name);
       return ctr.export(found?.repoTags[0] ?? found?.repoDigests[0] ?? name);
     },
     async listImages() {

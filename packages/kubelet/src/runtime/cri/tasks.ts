@@ -52,15 +52,12 @@ export class Tasks {
   async exec(containerId: string, spec: ProcessSpec, io: StreamIo, folder: string): Promise<number> {
     const pipes = await mkdtemp(join(folder, 'exec-'));
     const place = { containerId, execId: pipes.slice(pipes.lastIndexOf('/') + 1) };
-    const [stdin, stdout, stderr] = ['stdin', 'stdout', 'stderr'].map((name) => join(pipes, name));
+    const [stdin, stdout, stderr] = [join(pipes, 'stdin'), join(pipes, 'stdout'), join(pipes, 'stderr')];
     const isTerminal = spec.terminal === true;
-    await run(
-      'mkfifo',
-      ['-m', '600', stdin, stdout, stderr].flatMap((word) => word ?? []),
-    );
-    const outputs = [outputOf(stdout ?? ''), ...(isTerminal ? [] : [outputOf(stderr ?? '')])];
+    await run('mkfifo', ['-m', '600', stdin, stdout, stderr]);
+    const outputs = [outputOf(stdout), ...(isTerminal ? [] : [outputOf(stderr)])];
     const sinks = [io.stdout, io.stderr];
-    const input = io.stdin === undefined ? undefined : inputOf(stdin ?? '');
+    const input = io.stdin === undefined ? undefined : inputOf(stdin);
     const stop = () => void this.#call('Kill', { ...place, signal: 9, all: true }).catch(() => undefined);
     try {
       await this.#call('Exec', {

@@ -1,35 +1,39 @@
 import { statfs } from 'node:fs/promises';
-import type { Clock, MetricFamily } from '@kubelab/component-base';
-import type { Runtime } from '../../runtime/types.ts';
+import type { MetricFamily } from '@kubelab/component-base';
+import type { KubeletContext } from '../../context.ts';
 import type { PodFigures } from './figures.ts';
 import { containerGauges } from './prometheus.ts';
 
 /** Reading a container's files takes longer than reading its counters, so the results are cached for this time, as in cAdvisor. */
 const FRESH_MS = 60_000;
 
+type DiskDeps = Pick<KubeletContext, 'runtime' | 'clock'> & { readonly rootDir: string };
+
 /** `container_fs_…`: the size of each container's own files without volumes, and of the disk. */
 export class DiskMetrics {
-  readonly #runtime: Runtime;
-  readonly #clock: Clock;
-  readonly #rootDir: string;
+  readonly #deps: DiskDeps;
   #bytes: ReadonlyMap<string, number> = new Map();
   #readAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(deps: { readonly runtime: Runtime; readonly clock: Clock; readonly rootDir: string }) {
-    this.#runtime = deps.runtime;
-    this.#clock = deps.clock;
-    this.#rootDir = deps.rootDir;
+  constructor(deps: DiskDeps) {
+    this.#deps = deps;
   }
 
   /** The size of each container's own files, by its id. */
   async usage(pods: readonly PodFigures[]): Promise<ReadonlyMap<string, number>> {
-    await this.#refresh(pods.flatMap(({ containers }) => containers.map(({ id }) => id)));
+    const { clock, runtime } = this.#deps;
+    const ids = pods.flatMap(({ containers }) => containers.map(({ id }) => id));
+    const now = clock.monotonic();
+    if (now - this.#readAtMs < FRESH_MS && ids.every((id) => this.#bytes.has(id))) return this.#bytes;
+    this.#readAtMs = now;
+    const read = async (id: string) => [id, await runtime.containerDiskBytes(id).catch(() => 0)] as const;
+    this.#bytes = new Map(await Promise.all(ids.map(read)));
     return this.#bytes;
   }
 
   async families(pods: readonly PodFigures[]): Promise<MetricFamily[]> {
     await this.usage(pods);
-    const disk = await statfs(this.#rootDir).catch(() => undefined);
+    const disk = await statfs(this.#deps.rootDir).catch(() => undefined);
     const gauge = containerGauges(pods, { device: '' });
     return [
       gauge(
@@ -43,14 +47,5 @@ export class DiskMetrics {
         () => disk && disk.blocks * disk.bsize,
       ),
     ];
-  }
-
-  async #refresh(ids: readonly string[]): Promise<void> {
-    const now = this.#clock.monotonic();
-    if (now - this.#readAtMs < FRESH_MS && ids.every((id) => this.#bytes.has(id))) return;
-    this.#readAtMs = now;
-    const read = async (id: string) =>
-      [id, await this.#runtime.containerDiskBytes(id).catch(() => 0)] as const;
-    this.#bytes = new Map(await Promise.all(ids.map(read)));
   }
 }

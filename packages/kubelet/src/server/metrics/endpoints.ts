@@ -1,14 +1,7 @@
-import {
-  type Clock,
-  HealthMetrics,
-  type Logger,
-  type MetricFamily,
-  processMetrics,
-  type Tally,
-} from '@kubelab/component-base';
+import { HealthMetrics, type MetricFamily, processMetrics, type Tally } from '@kubelab/component-base';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+import type { KubeletContext } from '../../context.ts';
 import type { PodObject } from '../../core/types.ts';
-import type { Runtime } from '../../runtime/types.ts';
 import { DiskMetrics } from './disk-metrics.ts';
 import { podFigures, type PodFigures, runningIds, sumOf } from './figures.ts';
 import { cadvisorMetrics, family, resourceMetrics } from './prometheus.ts';
@@ -16,11 +9,7 @@ import { type Sample, StatsSampler } from './sampler.ts';
 import { statsSummary } from './summary.ts';
 import { VolumeFigures, type VolumeFiguresDeps } from './volume-figures.ts';
 
-export interface MetricsDeps {
-  readonly runtime: Runtime;
-  readonly log: Logger;
-  readonly clock: Clock;
-  readonly nodeName: string;
+export interface MetricsDeps extends Pick<KubeletContext, 'runtime' | 'log' | 'clock' | 'nodeName'> {
   readonly rootDir: string;
   /** The declared resources of the node. */
   readonly machine: { readonly cpu: number; readonly memoryBytes: number };

@@ -1,6 +1,6 @@
-import type { Clock, Logger } from '@kubelab/component-base';
+import type { KubeletContext } from '../../context.ts';
 import { repeat } from '../../loops.ts';
-import type { ContainerStats, Runtime } from '../../runtime/types.ts';
+import type { ContainerStats } from '../../runtime/types.ts';
 
 /** The counters of a container or the node, and its current CPU usage. */
 export interface Sample extends ContainerStats {
@@ -24,29 +24,28 @@ interface Series {
 
 const NODE = '';
 
+type SamplerDeps = Pick<KubeletContext, 'runtime' | 'clock' | 'log'>;
+
 /** Measures running containers every ten seconds, so that the CPU usage is known as a rate at any time. */
 export class StatsSampler {
-  readonly #runtime: Runtime;
-  readonly #clock: Clock;
-  readonly #log: Logger;
+  readonly #deps: SamplerDeps;
   #series = new Map<string, Series>();
   #sampledAt = Number.NEGATIVE_INFINITY;
   #inProgress: Promise<void> | undefined;
 
-  constructor({ runtime, clock, log }: { runtime: Runtime; clock: Clock; log: Logger }) {
-    this.#runtime = runtime;
-    this.#clock = clock;
-    this.#log = log;
+  constructor(deps: SamplerDeps) {
+    this.#deps = deps;
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const note = (err: unknown) => this.#log.debug('failed to collect container statistics', { err });
-    await repeat({ clock: this.#clock, intervalMs: PERIOD_MS, signal }, () => this.#sample(), note);
+    const { clock, log } = this.#deps;
+    const note = (err: unknown) => log.debug('failed to collect container statistics', { err });
+    await repeat({ clock, intervalMs: PERIOD_MS, signal }, () => this.#sample(), note);
   }
 
   /** Measures again, unless there is a recent measurement that includes all of these containers. */
   async refresh(ids: readonly string[]): Promise<void> {
-    const isFresh = this.#clock.monotonic() - this.#sampledAt <= FRESH_MS;
+    const isFresh = this.#deps.clock.monotonic() - this.#sampledAt <= FRESH_MS;
     if (!isFresh || ids.some((id) => !this.#series.has(id))) await this.#sample();
   }
 
@@ -66,18 +65,19 @@ export class StatsSampler {
   }
 
   async #measure(): Promise<void> {
-    const running = (await this.#runtime.listStates()).filter(({ isRunning }) => isRunning);
+    const { runtime } = this.#deps;
+    const running = (await runtime.listStates()).filter(({ isRunning }) => isRunning);
     const next = new Map<string, Series>();
     const measure = async (id: string, read: Promise<ContainerStats | undefined>) => {
       const stats = await read.catch(() => undefined);
       if (stats !== undefined) next.set(id, grown(this.#series.get(id), stats));
     };
     await Promise.all([
-      measure(NODE, this.#runtime.nodeStats()),
-      ...running.map(({ id }) => measure(id, this.#runtime.containerStats(id))),
+      measure(NODE, runtime.nodeStats()),
+      ...running.map(({ id }) => measure(id, runtime.containerStats(id))),
     ]);
     this.#series = next;
-    this.#sampledAt = this.#clock.monotonic();
+    this.#sampledAt = this.#deps.clock.monotonic();
   }
 }
 
