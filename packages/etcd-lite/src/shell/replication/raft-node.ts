@@ -1,4 +1,4 @@
-import { assert, type Clock, type Timer } from '@kubelab/component-base';
+import { assert, type Clock, type Timer, Traffic } from '@kubelab/component-base';
 import type { Init } from '@kubelab/rpc';
 import type {
   Entry,
@@ -12,7 +12,6 @@ import type {
 } from 'raft-consensus';
 import { entryToWire, hardStateToWire } from '../../transport/message-codec.ts';
 import type { WalRecord } from '../../wire.ts';
-import { Rounds } from './rounds.ts';
 
 /** The functions of the member that the driver calls. */
 export interface RaftNodeOptions {
@@ -59,7 +58,7 @@ interface Taken {
 
 /**
  * Drives the Raft state machine. `#take` and `#drive` are the loop in the README of `raft-consensus`, divided in two because disks can be
- * slow: Readies are taken, and their messages sent, while an earlier write is in progress. `Rounds` decides when the loop runs. Entries
+ * slow: Readies are taken, and their messages sent, while an earlier write is in progress. `wake` decides when the loop runs. Entries
  * that are committed and already in the log on disk are applied before the next write, or during one.
  * Invariants
  *   NODE-1  one write at a time; entries that arrive in the meantime are batched into the next
@@ -70,7 +69,9 @@ export class RaftNode {
   readonly #options: RaftNodeOptions;
   /** The Readies that are not advanced yet, in order. */
   readonly #taken: Taken[] = [];
-  readonly #rounds: Rounds;
+  readonly #traffic = new Traffic();
+  #isAwake = false;
+  #isStopped = false;
   #isDriving = false;
   #driving: Promise<void> | undefined;
   /** A new commit index, to be written with the next record. */
@@ -83,7 +84,6 @@ export class RaftNode {
 
   constructor(options: RaftNodeOptions) {
     this.#options = options;
-    this.#rounds = new Rounds(() => this.#round());
     this.#tick();
   }
 
@@ -98,19 +98,30 @@ export class RaftNode {
     else this.wake();
   }
 
-  /** Runs a round immediately; see `Rounds.runSoon`. */
+  /** Like `wake`, but without waiting for the end of this turn, because no client is served while the leader changes. */
   runSoon(): void {
-    this.#rounds.runSoon();
+    queueMicrotask(() => this.#round());
   }
 
-  /** Schedules a round, because Raft has new input; see `Rounds.wake`. */
+  /**
+   * Schedules a round, because Raft has new input. Concurrent requests share a round, and so a write, at the end of the current event loop
+   * iteration. A single request gets its round within the iteration, so that its response is sent immediately.
+   */
   wake(): void {
-    this.#rounds.wake();
+    if (this.#isAwake || this.#isStopped) return;
+    this.#isAwake = true;
+    if (this.#traffic.isFirstOfFew()) queueMicrotask(this.#awake);
+    else setImmediate(this.#awake);
   }
+
+  readonly #awake = (): void => {
+    this.#isAwake = false;
+    this.#round();
+  };
 
   /** Resolves when no write is in progress. */
   async stop(): Promise<void> {
-    this.#rounds.stop();
+    this.#isStopped = true;
     this.#tickTimer?.cancel();
     await this.#driving;
   }
@@ -127,6 +138,7 @@ export class RaftNode {
   }
 
   #round(): void {
+    if (this.#isStopped) return;
     try {
       this.#take();
     } catch (error) {
@@ -170,11 +182,11 @@ export class RaftNode {
     const { raft, send, restore } = this.#options;
     this.#isDriving = true;
     try {
-      while (this.#taken.length > 0 && !this.#rounds.isStopped) {
+      while (this.#taken.length > 0 && !this.#isStopped) {
         const batch = this.#nextBatch();
         const written = this.#write(batch);
         if (written !== undefined) await written;
-        if (this.#rounds.isStopped) return;
+        if (this.#isStopped) return;
         for (const taken of batch) {
           const { ready } = taken;
           taken.isPersisted = true;
@@ -192,7 +204,7 @@ export class RaftNode {
       }
     } catch (error) {
       // A record that waits for room on a full disk fails when the member stops, which is not an error.
-      if (!this.#rounds.isStopped) this.#fail(error);
+      if (!this.#isStopped) this.#fail(error);
     } finally {
       this.#isDriving = false;
     }
@@ -256,7 +268,7 @@ export class RaftNode {
   }
 
   #fail(error: unknown): void {
-    this.#rounds.stop();
+    this.#isStopped = true;
     this.#tickTimer?.cancel();
     this.#options.fatal(error);
   }
