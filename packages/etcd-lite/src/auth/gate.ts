@@ -146,16 +146,16 @@ export class AuthGate {
       const { token = '' } = applied.response as { token?: string };
       // A token that was issued before the start may have expired in the meantime, and must not become valid again (AUTH-4).
       const isNew = this.#member.applied > this.#member.foundTo;
-      if (isNew && change.authenticate.tokenPrefix !== '') tokens.assigned(token, change.authenticate.name);
+      if (isNew && change.authenticate.tokenPrefix !== '') tokens.assigned?.(token, change.authenticate.name);
     }
-    if (change.userDelete !== null) tokens.forgetUser(change.userDelete.name);
-    if (change.userChangePassword !== null) tokens.forgetUser(change.userChangePassword.name);
-    if (change.disable !== null) tokens.forgetAll();
+    if (change.userDelete !== null) tokens.forgetUser?.(change.userDelete.name);
+    if (change.userChangePassword !== null) tokens.forgetUser?.(change.userChangePassword.name);
+    if (change.disable !== null) tokens.forgetAll?.();
   }
 
   /** The state was replaced, and it is unknown which passwords have changed in the meantime. */
   restored(): void {
-    this.#options.tokens.forgetAll();
+    this.#options.tokens.forgetAll?.();
   }
 
   stop(): void {
@@ -168,7 +168,7 @@ export class AuthGate {
 
   /** The token was issued by a member that has applied more of the log, so this one has to catch up first. */
   async #ownerWhenApplied(token: string): Promise<AuthInfo | undefined> {
-    const entry = this.#options.tokens.entryOf(token);
+    const entry = this.#options.tokens.entryOf?.(token);
     if (entry === undefined || entry <= this.#member.applied) return undefined;
     await this.#member.linearize();
     return this.#owner(token);

@@ -58,13 +58,4 @@ export class JwtTokens implements TokenProvider {
       throw error;
     }
   }
-
-  entryOf(): undefined {
-    return undefined;
-  }
-
-  // Nothing to store: signed tokens contain all that is needed.
-  assigned(): void {}
-  forgetUser(): void {}
-  forgetAll(): void {}
 }

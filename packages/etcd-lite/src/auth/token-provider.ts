@@ -11,14 +11,15 @@ export interface TokenProvider {
   issue(username: string, authRevision: number, assigned: string): Promise<string>;
   /** Returns the user of a token, or undefined if it is not valid. `authRevision` is the current auth revision. */
   identify(token: string, authRevision: number): Promise<AuthInfo | undefined>;
+  // The remaining methods are only for tokens that members store.
   /** The log entry that issued the token; undefined if there is none. */
-  entryOf(token: string): number | undefined;
+  entryOf?(token: string): number | undefined;
   /** Notes that the log assigned the token to the user. */
-  assigned(token: string, username: string): void;
+  assigned?(token: string, username: string): void;
   /** Called when the user was deleted or the password changed. */
-  forgetUser(username: string): void;
+  forgetUser?(username: string): void;
   /** Called when auth was turned off, or the state was replaced by a snapshot. */
-  forgetAll(): void;
+  forgetAll?(): void;
 }
 
 /** `--auth-token=''`: no tokens are issued, so only certificates identify a user. */
@@ -28,8 +29,4 @@ export const noTokens: TokenProvider = {
     throw new EtcdError('authFailed');
   },
   identify: () => Promise.resolve(undefined),
-  entryOf: () => undefined,
-  assigned: () => undefined,
-  forgetUser: () => undefined,
-  forgetAll: () => undefined,
 };
