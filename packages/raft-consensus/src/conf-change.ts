@@ -3,7 +3,7 @@
  * takes one step, and any larger change passes through a joint configuration.
  */
 import { assert } from './assert.ts';
-import type { ConfState, NodeId } from './types.ts';
+import { confOf, type ConfState, type NodeId } from './types.ts';
 
 export interface ConfChangeStep {
   /** `add-voter` also promotes a learner; `add-learner` also demotes a voter. */
@@ -90,16 +90,8 @@ function entered(conf: ConfState, change: ConfChange): ConfState {
   }
   if (voters.size === 0) throw new ConfChangeError('a configuration needs at least one voter');
 
-  const isSimple = change.transition === 'auto' && votersChanged(conf.voters, voters) <= 1;
-  if (isSimple) {
-    return {
-      voters: [...voters],
-      learners: [...learners],
-      votersOutgoing: [],
-      learnersNext: [],
-      autoLeave: false,
-    };
-  }
+  const isSimple = change.transition === 'auto' && voters.symmetricDifference(new Set(conf.voters)).size <= 1;
+  if (isSimple) return confOf([...voters], [...learners]);
   // A node cannot be both a voter and a learner, so a demoted voter stays an outgoing voter until the joint configuration is left.
   const outgoing = new Set(conf.voters);
   return {
@@ -113,18 +105,7 @@ function entered(conf: ConfState, change: ConfChange): ConfState {
 
 function left(conf: ConfState): ConfState {
   if (!isJoint(conf)) throw new ConfChangeError('there is no joint configuration to leave');
-  return {
-    voters: conf.voters,
-    learners: [...conf.learners, ...conf.learnersNext],
-    votersOutgoing: [],
-    learnersNext: [],
-    autoLeave: false,
-  };
-}
-
-function votersChanged(before: readonly NodeId[], after: ReadonlySet<NodeId>): number {
-  const kept = before.filter((node) => after.has(node)).length;
-  return before.length - kept + (after.size - kept);
+  return confOf(conf.voters, [...conf.learners, ...conf.learnersNext]);
 }
 
 /** RAFT-14: voters and learners are disjoint, and only a joint configuration has outgoing parts. */
