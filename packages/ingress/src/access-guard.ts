@@ -67,9 +67,7 @@ export class AccessGuard {
     const given = credentialsOf(basic, header);
     if (given === undefined) return false;
     const { password, hash } = given;
-    if (!isBcrypt(hash)) return isPassword(password, hash);
-    await this.#bcrypt.ask(password, hash);
-    return this.#bcrypt.answer(password, hash);
+    return isBcrypt(hash) ? this.#bcrypt.check(password, hash) : isPassword(password, hash);
   }
 
   /** A leaky bucket that empties at the allowed rate. Requests that overflow it are rejected. */

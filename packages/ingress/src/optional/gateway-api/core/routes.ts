@@ -1,5 +1,6 @@
 import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { parseDuration } from '@kubelab/component-base';
 import { pathPattern } from '../../../core/annotations.ts';
 import { keyOf } from '../../../core/compile.ts';
 import type {
@@ -258,11 +259,7 @@ function findUpstream(
   return { ...shared, targets: targetsOf(sources, key, found.port) };
 }
 
-const UNITS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
-
 /** Parses a duration such as `1m30s`. Zero means no limit. */
 export function milliseconds(text: string | undefined): number | undefined {
-  const parts = text?.matchAll(/(\d+)(ms|h|m|s)/g) ?? [];
-  const sum = [...parts].reduce((ms, [, count, unit = '']) => ms + Number(count) * (UNITS[unit] ?? 0), 0);
-  return sum === 0 ? undefined : sum;
+  return parseDuration(text ?? '') || undefined;
 }
