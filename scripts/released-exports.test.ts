@@ -5,16 +5,10 @@ import { test } from 'node:test';
 /** Lists each released entry point of a package, followed by indented lines with the values that it exported. */
 const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
 
-/** The simulator was never part of the npm package, and is now test code. */
-const MOVED: Readonly<Record<string, string>> = {
-  '@kubelab/sim': '../tests/sim/index.ts',
-  '@kubelab/sim/main': '../tests/sim/main.ts',
-};
-
 for (const block of released.trim().split(/\n(?=\S)/)) {
   const [entry = '', ...names] = block.split(/\s+/);
   test(`${entry} still has all its released exports`, async () => {
-    const exported = (await import(MOVED[entry] ?? entry)) as object;
+    const exported = (await import(entry)) as object;
     assert.deepEqual(
       names.filter((name) => !(name in exported)),
       [],

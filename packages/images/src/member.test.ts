@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -34,4 +35,10 @@ test('two image servers in one process have separate registries, and each stops 
   await a.running.stop();
   await assert.rejects(statusAt(a));
   assert.equal(await statusAt(b), 404);
+});
+
+test("the package's entry point accepts the flags of kubelab images", () => {
+  const help = execFileSync(process.execPath, [join(import.meta.dirname, 'main.ts'), '--help']).toString();
+  for (const flag of ['--images-dir', '--member-pods-server', '--host-routes'])
+    assert.ok(help.includes(flag), flag);
 });
