@@ -39,6 +39,13 @@ test('a light lab is one process, runs a Deployment, and leaves nothing behind',
   const areReady = async () => (await client.get(Deployment, metadata)).status?.readyReplicas === 2;
   await eventually('its pods are Ready', areReady, 60_000);
 
+  const stateOfNode = async () => (await lab.status()).members.find(({ name }) => name === 'node-1')?.state;
+  await lab.kill('node-1');
+  assert.deepEqual(await Promise.all([stateOfNode(), stateOfNode()]), ['down', 'down']);
+  await assert.rejects(lab.kill('node-9'), /^Error: kubelab kill: Error: .*node-9/);
+  await lab.start('node-1');
+  assert.equal(await stateOfNode(), 'running');
+
   await lab.down();
   await eventually('the process has exited', async () => (await labTraces(lab.name)).length === 0, 60_000);
 });

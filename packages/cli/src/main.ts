@@ -31,6 +31,7 @@ export async function main(argv: readonly string[]): Promise<number> {
 
 async function runCommand(argv: readonly string[]): Promise<number> {
   const [name = '', ...rest] = argv;
+  if (name === 'serve-library') return (await import('./library/serve.ts')).serveLibrary(rest[0] ?? '');
   const load = COMMANDS[name === '--version' ? 'version' : name];
   const otherName = hintForOtherTools(argv);
   if (otherName !== undefined)

@@ -1,4 +1,4 @@
-import { openLab } from '@kubelab/lab';
+import { type OpenLab, openLab } from '@kubelab/lab';
 import { storeAccess } from '@kubelab/lab/folder';
 import { shellQuote } from '../core/shell-quote.ts';
 import { defineCommand } from './command.ts';
@@ -20,17 +20,20 @@ export const env = defineCommand({
   summary: 'Prints the environment variables for kubectl and etcdctl: eval "$(kubelab env)"',
   flags: {},
   async run({ flags }) {
-    const { folder, plan } = await openLab(flags.name);
-    const { urls, caFile = '', certFile = '', keyFile = '' } = storeAccess({ folder, plan });
-    const variables = {
-      KUBECONFIG: folder.kubeconfig,
-      ETCDCTL_API: '3',
-      ETCDCTL_ENDPOINTS: urls.join(','),
-      ETCDCTL_CACERT: caFile,
-      ETCDCTL_CERT: certFile,
-      ETCDCTL_KEY: keyFile,
-    };
+    const variables = labVariables(await openLab(flags.name));
     const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${shellQuote(value)}\n`);
     process.stdout.write(lines.join(''));
   },
 });
+
+export function labVariables(lab: OpenLab) {
+  const { urls, caFile = '', certFile = '', keyFile = '' } = storeAccess(lab);
+  return {
+    KUBECONFIG: lab.folder.kubeconfig,
+    ETCDCTL_API: '3',
+    ETCDCTL_ENDPOINTS: urls.join(','),
+    ETCDCTL_CACERT: caFile,
+    ETCDCTL_CERT: certFile,
+    ETCDCTL_KEY: keyFile,
+  };
+}

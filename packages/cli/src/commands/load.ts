@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
-import { loadImages } from '../operations/load.ts';
+import { type ImageSource, loadImages } from '../operations/load.ts';
 import { terminalReporter } from '../terminal.ts';
 import { defineCommand } from './command.ts';
 
@@ -23,9 +23,12 @@ export const load = defineCommand({
     // Accept kind's syntax too: "load docker-image …" and "load image-archive …".
     const isKinds = words.length > 1 && /^(docker-image|image-archive)$/.test(words[0] ?? '');
     for (const word of isKinds ? words.slice(1) : words) {
-      const source = existsSync(word) ? { file: word } : { image: word };
-      const names = await loadImages(lab, source, { name: flags.as }, terminalReporter());
+      const names = await loadImages(lab, sourceNamed(word), { name: flags.as }, terminalReporter());
       process.stdout.write(`${names.join(', ')} loaded\n`);
     }
   },
 });
+
+export function sourceNamed(word: string): ImageSource {
+  return existsSync(word) ? { file: word } : { image: word };
+}

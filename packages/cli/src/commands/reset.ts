@@ -1,4 +1,3 @@
-import { UsageError } from '@kubelab/component-base';
 import { FIRST_READY } from '@kubelab/lab/saves';
 import { saveNames } from '../completion/suggestions.ts';
 import { counted, nameFlag } from '../core/text.ts';
@@ -24,11 +23,6 @@ export const reset = defineCommand({
   suggest: [saveNames],
   async run({ flags, words, rest }) {
     const name = saveNameOf([...words, ...rest]) ?? FIRST_READY;
-    if (name === '')
-      throw new UsageError(
-        'the save name is empty',
-        `to return to the initial state, run "kubelab reset ${FIRST_READY}"`,
-      );
     const startMs = performance.now();
     const command = (to: string) => `"kubelab reset ${to}${nameFlag(flags)}"`;
     const onFailure = (problem: string) => confirmLoss(problem, 'Reset anyway?');

@@ -1,5 +1,7 @@
+import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import {
+  FIRST_READY,
   labSite,
   resetLab,
   type Save,
@@ -40,6 +42,11 @@ export async function deleteSave({ folder }: OpenLab, name: string, { warn }: Re
 /** Restores a save, after any other save or reset of the lab has finished. */
 export async function resetToSave(name: string, options: ResetOptions, { warn }: Reporter) {
   const { restartsPods = false, waitMs = RESET_MS, undo, onRepair = () => undefined } = options;
+  if (options.save === '')
+    throw new UsageError(
+      'the save name is empty',
+      `to return to the initial state, run "kubelab reset ${FIRST_READY}"`,
+    );
   const { saves } = labSite(await openLab(name));
   await using _turn = await takeTurn(saves.path, () => warn(WAITING));
   // A reset that ran in the meantime may have changed the plan.

@@ -1,0 +1,127 @@
+/**
+ * The library loads in the importing process, on Node 18 or newer. A lab's operations need Node 24, change `process.env` and handle
+ * signals, so they run in a helper process (`serve.ts`). This file and `index.ts` import only types from the rest of kubelab.
+ */
+import { spawn } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import type { Calls } from './serve.ts';
+
+/** The launcher, which finds the right Node. */
+export const COMMAND = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
+
+const IDLE_MS = 10_000;
+
+type Result<Name extends keyof Calls> = Awaited<ReturnType<Calls[Name]>>;
+type OnOutput = ((line: string) => void) | undefined;
+
+/** Runs the calls and commands of one lab. */
+export class LabRunner {
+  readonly #name: string;
+  readonly #home: string;
+  #idle: Helper | undefined;
+
+  constructor(name: string, home: string) {
+    this.#name = name;
+    this.#home = home;
+  }
+
+  get env(): NodeJS.ProcessEnv {
+    return { ...process.env, KUBELAB_HOME: this.#home };
+  }
+
+  /** Concurrent calls get separate helpers, because a lab's locks are held by processes. */
+  async call<Name extends keyof Calls>(
+    name: Name,
+    argument?: Parameters<Calls[Name]>[0],
+    onOutput?: OnOutput,
+  ): Promise<Result<Name>> {
+    const { env } = this;
+    const helper = this.#idle?.canRunIn(env) === true ? this.#idle : new Helper(this.#name, env);
+    this.#idle = undefined;
+    const result = await helper.call(name, argument, onOutput);
+    if (name === 'down') helper.end();
+    else this.#idle = helper;
+    return result as Result<Name>;
+  }
+
+  /** Runs any command and returns its stdout. */
+  command(words: readonly string[]): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const child = spawn(COMMAND, [...words.slice(0, 1), '--name', this.#name, ...words.slice(1)], {
+        env: this.env,
+        stdio: ['ignore', 'pipe', 'pipe'],
+      });
+      let stdout = '';
+      let stderr = '';
+      child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
+      child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+      child.once('error', reject);
+      child.once('close', (code) =>
+        code === 0 ? resolve(stdout) : reject(failure(words[0], code, stderr, stdout)),
+      );
+    });
+  }
+}
+
+/** A helper process. It exits when a call fails, after it has been idle for a while, or with the importing process. */
+class Helper {
+  readonly #child;
+  readonly #lines;
+  readonly #exitCode: Promise<number | null>;
+  readonly #context: string;
+  #stderr = '';
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(lab: string, env: NodeJS.ProcessEnv) {
+    const child = spawn(COMMAND, ['serve-library', lab], { env });
+    this.#child = child;
+    this.#context = contextOf(env);
+    this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+    this.#exitCode = new Promise((resolve) => child.once('close', resolve));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text));
+    child.on('error', (error) => (this.#stderr += error.message));
+    // Writing to a process that has exited fails, and its output is the better error.
+    child.stdin.on('error', () => undefined);
+  }
+
+  /** A call sees the current variables and working directory of the importing process. */
+  canRunIn(env: NodeJS.ProcessEnv): boolean {
+    return this.#child.stdin.writable && this.#context === contextOf(env);
+  }
+
+  async call(name: string, argument: unknown, onOutput: OnOutput): Promise<unknown> {
+    const { stdin, stdout, stderr } = this.#child;
+    const handles = [this.#child, stdin as Socket, stdout as Socket, stderr as Socket];
+    for (const handle of handles) handle.ref();
+    clearTimeout(this.#timer);
+    this.#stderr = '';
+    let output = '';
+    stdin.write(`${JSON.stringify([name, argument])}\n`);
+    for (let line = await this.#lines.next(); line.done !== true; line = await this.#lines.next()) {
+      const [text = '', reply] = line.value.split('\x1e');
+      if (reply !== undefined) {
+        this.#timer = setTimeout(() => this.end(), IDLE_MS);
+        // An idle helper must not keep the importing process alive.
+        for (const handle of [...handles, this.#timer]) handle.unref();
+        return (JSON.parse(reply) as { readonly result: unknown }).result;
+      }
+      output += `${text}\n`;
+      onOutput?.(text);
+    }
+    throw failure(name, await this.#exitCode, this.#stderr, output);
+  }
+
+  end(): void {
+    this.#child.stdin.end();
+  }
+}
+
+function contextOf(env: NodeJS.ProcessEnv): string {
+  return JSON.stringify([process.cwd(), env]);
+}
+
+function failure(name: string | undefined, code: number | null, stderr: string, stdout: string): Error {
+  return new Error(`kubelab ${name}: ${stderr.trim() || stdout.trim() || `exit ${code}`}`);
+}

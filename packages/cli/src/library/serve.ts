@@ -1,0 +1,71 @@
+/** The process that runs the library's calls on one lab. It reads one call per line from stdin, and exits if a call fails. */
+import { createInterface } from 'node:readline';
+import { openLab, operate, requireMembers } from '@kubelab/lab';
+import { requireSaveName } from '@kubelab/lab/saves';
+import { labVariables } from '../commands/env.ts';
+import { sourceNamed } from '../commands/load.ts';
+import { up } from '../commands/up.ts';
+import { downLab } from '../operations/down.ts';
+import { loadImages } from '../operations/load.ts';
+import { createSave, type ResetOptions, resetToSave } from '../operations/saves.ts';
+import { renewCertificates, startMembers } from '../operations/start.ts';
+import { stopMembers } from '../operations/stop.ts';
+import { gatherView } from '../status/gather.ts';
+import { terminalReporter, warn } from '../terminal.ts';
+
+export type Calls = ReturnType<typeof callsOn>;
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+const ignore = () => undefined;
+
+function callsOn(name: string) {
+  const report = terminalReporter();
+  const find = async (member: string) => {
+    const lab = await openLab(name);
+    return [lab, requireMembers(lab.plan, [member])] as const;
+  };
+  return {
+    // The options `flags` and `onOutput` are defined as the flags and the output of this command.
+    up: (flags: readonly string[]) => up.run(['--name', name, ...flags]),
+    down: async () => void (await downLab({ name }, report)),
+    env: async () => labVariables(await openLab(name)),
+    status: async () => (await gatherView(await openLab(name))).status,
+    kill: async (member: string) => operate(...(await find(member)), 'kill'),
+    pause: async (member: string) => operate(...(await find(member)), 'pause'),
+    resume: async (member: string) => operate(...(await find(member)), 'resume'),
+    stop: async (member: string) => stopMembers(...(await find(member))),
+    async start(member: string) {
+      const [lab, members] = await find(member);
+      await renewCertificates(lab, report);
+      await startMembers(lab, members);
+    },
+    async load(images: readonly string[]) {
+      const lab = await openLab(name);
+      for (const image of images) await loadImages(lab, sourceNamed(image), {}, report);
+    },
+    async save(save: string) {
+      requireSaveName(save);
+      await createSave(await openLab(name), save, report);
+    },
+    reset: async (options: ResetOptions) =>
+      void (await resetToSave(name, { ...options, onRepair: warn }, report)),
+    async record(file: string) {
+      const { recordLab } = await import('../operations/record.ts');
+      await recordLab(await openLab(name), file);
+    },
+  };
+}
+
+export async function serveLibrary(name: string): Promise<number> {
+  const calls = callsOn(name);
+  for await (const line of createInterface({ input: process.stdin })) {
+    for (const signal of SIGNALS) process.off(signal, ignore);
+    const [call, argument] = JSON.parse(line) as [keyof Calls, never];
+    const result = await calls[call](argument);
+    // Ctrl+C also reaches this process. While it is idle it has to survive, because the caller's signal handler may be about to use it.
+    for (const signal of SIGNALS) process.on(signal, ignore);
+    // The record separator distinguishes the result from other output (RFC 7464).
+    process.stdout.write(`\x1e${JSON.stringify({ result })}\n`);
+  }
+  return 0;
+}
