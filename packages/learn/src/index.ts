@@ -4,7 +4,7 @@ export { type Driver, oneLine } from './core/risks.ts';
 export { table, terminalText } from './core/terminal-text.ts';
 export { foldersNamed, type Lesson, lessonFolders, readLesson } from './lesson.ts';
 export { KIT } from './machine.ts';
-export { begin, check, currentOf, help, next, requireCurrent, requireIdle } from './player.ts';
+export { begin, check, help, isUnderWay, next, requireCurrent, requireIdle } from './player.ts';
 export { addTrusted, readPlace, readProgress, writePlace } from './records.ts';
 export { firstMachine, type Host } from './stage.ts';
 export { needsConsent, noticeFor } from './trust.ts';

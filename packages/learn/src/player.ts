@@ -13,6 +13,9 @@ import { askCheck, enterPage, firstMachine, type Host, prepareLesson, type Verdi
 /** The wait is limited, because a background script may run forever. */
 const WAITS = { backgroundMs: 30_000, afterFailureMs: 10_000 };
 
+/** A PID that no process has. It marks a preparation as interrupted. */
+const NO_PROCESS = 2 ** 31 - 1;
+
 export interface Current {
   readonly lesson: Lesson;
   readonly page: Page;
@@ -29,6 +32,12 @@ export function currentOf({ folder }: OpenLab): Current | undefined {
   const { preparingPid: pid } = place;
   const state = pid === undefined ? 'ready' : isRunning(pid) ? 'preparing' : 'interrupted';
   return { lesson, page: lesson.pages[pageIndex] as Page, place: { ...place, pageIndex }, state };
+}
+
+/** Whether the learner can continue this lesson instead of starting it. */
+export function isUnderWay(lab: OpenLab, lesson: Lesson): boolean {
+  const current = readPlace(lab.folder)?.folder === lesson.folder ? currentOf(lab) : undefined;
+  return current?.state === 'ready' && current.page.kind !== 'finish';
 }
 
 /** Throws a usage error unless a page is ready for the learner. */
@@ -63,8 +72,8 @@ export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<v
     lacks: [],
     passed: [],
   } as const;
-  const first = { ...place, pageIndex: 0, shownMs: 0, found: '', helps: [], preparingPid: process.pid };
-  writePlace(lab.folder, first);
+  const first = { ...place, pageIndex: 0, shownMs: 0, found: '', helps: [] };
+  using _mark = markPreparing(lab, first);
   await showPage(lab, lesson, { ...first, lacks: await prepareLesson(lab, lesson, host) }, host);
 }
 
@@ -118,11 +127,22 @@ export async function next(
 
 async function showPage(lab: OpenLab, lesson: Lesson, place: Place, host: Host): Promise<void> {
   const fresh = { ...place, found: '', helps: [] };
-  writePlace(lab.folder, { ...fresh, preparingPid: process.pid });
+  using _mark = markPreparing(lab, fresh);
   const options = { ...WAITS, onOutput: (text: string) => host.tell(text) };
   for await (const failure of enterPage(lab, lesson, lesson.pages[place.pageIndex] as Page, options))
     host.tell(`\nThe lesson's script ${failure}\n`);
   writePlace(lab.folder, { ...fresh, preparingPid: undefined, shownMs: realClock.now() });
+}
+
+/** The tutor keeps running after a preparation has failed, so the mark must not outlive the attempt. */
+function markPreparing({ folder }: OpenLab, place: Place): Disposable {
+  writePlace(folder, { ...place, preparingPid: process.pid });
+  return {
+    [Symbol.dispose]() {
+      const left = readPlace(folder);
+      if (left?.preparingPid === process.pid) writePlace(folder, { ...left, preparingPid: NO_PROCESS });
+    },
+  };
 }
 
 function pass(current: Current): Place {

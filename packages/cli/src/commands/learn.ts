@@ -8,12 +8,12 @@ import {
   begin,
   check,
   courseRows,
-  currentOf,
   currentView,
   firstMachine,
   foldersNamed,
   help,
   type Host,
+  isUnderWay,
   KIT,
   type Lesson,
   lessonFolders,
@@ -27,12 +27,14 @@ import {
   requireCurrent,
   requireIdle,
   verifyLesson,
+  WITHIN_LESSON,
   writePlace,
 } from '@kubelab/learn';
 import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { FILES, labs, TIMINGS } from '../completion/suggestions.ts';
 import { invalidValue } from '../core/flag-values.ts';
 import { shellQuote } from '../core/shell-quote.ts';
+import { buttonsOf } from '../learn/buttons.ts';
 import { hasTerminal } from '../learn/consent.ts';
 import { findLessonLab, hostOf, type LessonLabOptions, runningLab } from '../learn/lesson-lab.ts';
 import {
@@ -154,9 +156,7 @@ async function open(folders: readonly string[], options: LessonLabOptions): Prom
   if (folders.length > 1) return list(folders, options);
   const lesson = readLesson(folders[0] ?? '');
   const { lab, host } = await resume(options, [lesson]);
-  const current = readPlace(lab.folder)?.folder === lesson.folder ? currentOf(lab) : undefined;
-  if (current?.state !== 'ready' || current.page.kind === 'finish') return startLesson(lab, lesson, host);
-  return showCurrent(lab, true);
+  return isUnderWay(lab, lesson) ? showCurrent(lab, true) : startLesson(lab, lesson, host);
 }
 
 async function startLesson(lab: OpenLab, lesson: Lesson, host: Host): Promise<number> {
@@ -278,6 +278,8 @@ async function verifyOne(lab: OpenLab, folder: string, host: Host, waitMs: numbe
 
 async function runTutor(options: LessonLabOptions): Promise<number> {
   const lab = await findLessonLab(options);
-  if (lab !== undefined) await (await import('@kubelab/learn/tutor')).serveLab(lab, THIS_COMMAND);
+  process.env[WITHIN_LESSON] = '1';
+  const { serveLab } = await import('@kubelab/learn/tutor');
+  if (lab !== undefined) await serveLab(lab, THIS_COMMAND, buttonsOf(options));
   return 0;
 }

@@ -20,12 +20,13 @@ export interface LessonLabOptions {
   readonly driver: string | undefined;
   readonly timings?: string | undefined;
   readonly yes: boolean;
+  readonly reporter?: Reporter;
 }
 
 const READY_MS = 180_000;
 const POLL_MS = 200;
 /** Messages go to stderr, so that stdout has the lesson's text. */
-const report: Reporter = { ...terminalReporter(), info: warn };
+const TO_STDERR: Reporter = { ...terminalReporter(), info: warn };
 const NODES = [
   { name: LESSON_NODES[0], labels: { 'node-role.kubernetes.io/control-plane': '' } },
   { name: LESSON_NODES[1] },
@@ -57,6 +58,7 @@ export async function runningLab(
   options: LessonLabOptions,
   lessons: readonly Lesson[] = [],
 ): Promise<OpenLab> {
+  const { reporter: report = TO_STDERR } = options;
   const known = await findLessonLab(options);
   if (known !== undefined) await requireConsent(lessons, known.plan.driver, options.yes);
   const lab = known ?? (await planLessonLab(options, lessons));
@@ -66,16 +68,16 @@ export async function runningLab(
   if (state === 'paused') await lab.driver.resume(lab, node);
   if (state !== 'down') return lab;
   if (lab.state.down.length > 0 && [...states.values()].some((each) => each.state !== 'down'))
-    return startNode(lab, node);
-  warn(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.`);
+    return startNode(lab, node, report);
+  report.info(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.`);
   await setDown(lab, () => []);
   await (await import('../operations/start.ts')).bringUp(lab, report);
   return openFolder(lab.folder);
 }
 
 /** Starts only the node that runs the terminal. It does not wait for Ready, because the lesson may have stopped the API server. */
-async function startNode(lab: OpenLab, node: MemberPlan): Promise<OpenLab> {
-  warn(`Starting ${node.name}, which runs the lesson's terminal and checks.`);
+async function startNode(lab: OpenLab, node: MemberPlan, report: Reporter): Promise<OpenLab> {
+  report.info(`Starting ${node.name}, which runs the lesson's terminal and checks.`);
   await (await import('../operations/start.ts')).startMembers(lab, [node]);
   const machine = firstMachine(lab);
   const untilMs = performance.now() + READY_MS;
@@ -88,7 +90,7 @@ async function startNode(lab: OpenLab, node: MemberPlan): Promise<OpenLab> {
   return openFolder(lab.folder);
 }
 
-export function hostOf(lab: OpenLab, { yes }: LessonLabOptions): Host {
+export function hostOf(lab: OpenLab, { yes, reporter: report = TO_STDERR }: LessonLabOptions): Host {
   return {
     tell: (text) => void process.stderr.write(asCalled(text)),
     async approve(lesson) {
@@ -113,7 +115,7 @@ export function hostOf(lab: OpenLab, { yes }: LessonLabOptions): Host {
 }
 
 async function planLessonLab(
-  { name, driver: wanted, timings, yes }: LessonLabOptions,
+  { name, driver: wanted, timings, yes, reporter: report = TO_STDERR }: LessonLabOptions,
   lessons: readonly Lesson[],
 ): Promise<OpenLab> {
   const [{ requestOf }, { usableDriver }, { chooseRuntime }, { createLab }] = await Promise.all([

@@ -2,7 +2,7 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { LESSON_NODES } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
@@ -10,13 +10,19 @@ import { parsePageMessage, STREAMS_MAX } from '@kubelab/ui-common/channel';
 import { allowedCommand, isInterruptible } from '../core/allowed.ts';
 import { ended, Machine, start } from '../machine.ts';
 import { addTrusted } from '../records.ts';
-import { WITHIN_LESSON } from './presence.ts';
 import type { ViewFeed } from './view-feed.ts';
+
+/** Handles a button of the lesson pane, which is a verb of `kubelab learn` or a lesson's name. False means that the step is not done. */
+export type Press = (
+  pressed: { readonly button: string; readonly skips: boolean },
+  tell: (text: string) => void,
+) => Promise<boolean>;
 
 export interface Tutor {
   readonly lab: OpenLab;
-  /** The command line that starts `kubelab` on the host. */
+  /** The command line that starts `kubelab` on the host, for the commands that are typed inside the lab. */
   readonly kubelab: readonly string[];
+  readonly press: Press;
   readonly feed: ViewFeed;
 }
 
@@ -90,11 +96,12 @@ export class Calls {
         const words = allowedCommand(query.getAll('word'), lab.plan.name);
         const trusted = query.get('trust');
         if (trusted !== null && this.#caller.mayConsent) addTrusted(trusted, lab.plan.driver);
-        const child = this.#follow(
-          id,
-          start([...kubelab, ...words], { [WITHIN_LESSON]: '1' }),
-          query.has('quiet'),
-        );
+        // Only the dashboard's buttons send quiet calls.
+        if (query.has('quiet') && words[0] === 'learn') {
+          void this.#press(id, words);
+          return { end: () => undefined };
+        }
+        const child = this.#follow(id, start([...kubelab, ...words]));
         child.stdin.end();
         // The whole process group is signaled, because `logs` starts a child process.
         return { end: () => void (isInterruptible(words) && signalGroup(child, 'SIGTERM')) };
@@ -115,6 +122,22 @@ export class Calls {
         return this.#terminal(id, machineOf(lab, query), query.get('line') ?? '');
       default:
         throw new Error(`unknown request path ${pathname}`);
+    }
+  }
+
+  /** Like a command, a button finishes its work even if the caller disconnects. */
+  async #press(id: number, words: readonly string[]): Promise<void> {
+    const tell = (text: string) =>
+      void (this.#open.has(id) && this.#caller.send({ id, kind: 'error', text }));
+    try {
+      const isDone = await this.#tutor.press(
+        { button: words.at(-1) ?? '', skips: words.includes('--skip=true') },
+        tell,
+      );
+      this.#finish(id, isDone ? '' : '1');
+    } catch (error) {
+      const hint = error instanceof UsageError && error.hint !== undefined ? `\nHint: ${error.hint}` : '';
+      this.#finish(id, `Error: ${errorMessage(error)}${hint}\n`);
     }
   }
 
@@ -143,15 +166,11 @@ export class Calls {
     else stdin.write(text, this.#caller.encoding);
   }
 
-  /** Sends the process's output and its end to the caller. A quiet call gets only what is written to standard error. */
-  #follow(
-    id: number,
-    child: ChildProcessWithoutNullStreams,
-    isQuiet = false,
-  ): ChildProcessWithoutNullStreams {
+  /** Sends the process's output and its end to the caller. */
+  #follow(id: number, child: ChildProcessWithoutNullStreams): ChildProcessWithoutNullStreams {
     const pass = async (output: Readable, kind: 'data' | 'error') => {
       for await (const text of output.setEncoding(this.#caller.encoding) as AsyncIterable<string>)
-        if (this.#open.has(id) && !(isQuiet && kind === 'data')) await this.#caller.send({ id, kind, text });
+        if (this.#open.has(id)) await this.#caller.send({ id, kind, text });
     };
     Promise.all([ended(child), pass(child.stdout, 'data'), pass(child.stderr, 'error')]).then(
       ([code]) => this.#finish(id, code === 0 ? '' : String(code)),

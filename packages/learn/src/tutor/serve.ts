@@ -15,15 +15,17 @@ import { TUTOR_KEY_HEADER, TUTOR_PATH } from '@kubelab/ui-common/lesson';
 import { WebSocket } from 'ws';
 import { ended, KIT, type Machine, start } from '../machine.ts';
 import { firstMachine } from '../stage.ts';
-import { Calls, type Tutor } from './calls.ts';
+import { Calls, type Press, type Tutor } from './calls.ts';
 import { renewPidFile } from './presence.ts';
 import { ViewFeed } from './view-feed.ts';
+
+export type { Press };
 
 const AGAIN_MS = 1000;
 
 /** Resolves when the lab has been stopped or removed. */
-export async function serveLab(lab: OpenLab, kubelab: readonly string[]): Promise<void> {
-  const tutor = { lab, kubelab, feed: new ViewFeed(lab) };
+export async function serveLab(lab: OpenLab, kubelab: readonly string[], press: Press): Promise<void> {
+  const tutor = { lab, kubelab, press, feed: new ViewFeed(lab) };
   const machine = firstMachine(lab);
   void keepConnected(() => serveDashboard(tutor));
   if (machine !== undefined) void keepConnected(() => serveRelay(tutor, machine));

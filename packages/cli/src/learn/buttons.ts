@@ -1,0 +1,22 @@
+/** What the buttons of the dashboard's lesson pane do. This runs in the tutor. */
+import { begin, foldersNamed, help, isUnderWay, next, readLesson, readPlace } from '@kubelab/learn';
+import type { Press } from '@kubelab/learn/tutor';
+import { SILENT } from '../operations/reporter.ts';
+import { hostOf, type LessonLabOptions, runningLab } from './lesson-lab.ts';
+
+export function buttonsOf(given: LessonLabOptions): Press {
+  return async ({ button, skips }, tell) => {
+    const say = (line: string) => tell(`${line}\n`);
+    const options = { ...given, reporter: { ...SILENT, info: say, warn: say } };
+    const lab = await runningLab(options);
+    const host = { ...hostOf(lab, options), tell };
+    if (button === 'next') return typeof (await next(lab, host, { skips })) !== 'object';
+    if (button === 'hint' || button === 'solution') help(lab, button);
+    else if (button === 'again') await begin(lab, readLesson(readPlace(lab.folder)?.folder ?? ''), host);
+    else {
+      const lesson = readLesson(foldersNamed(button)[0] ?? '');
+      if (!isUnderWay(lab, lesson)) await begin(lab, lesson, host);
+    }
+    return true;
+  };
+}
