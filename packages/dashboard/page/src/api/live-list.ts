@@ -8,16 +8,35 @@ export interface KubeObject {
   readonly metadata: Meta;
 }
 
-interface ListAnswer {
-  readonly metadata: { readonly resourceVersion?: string; readonly continue?: string };
-  readonly items: readonly KubeObject[] | null;
+/** A column of the server-side Table format, which kubectl also prints. */
+export interface Column {
+  readonly name: string;
+  readonly description?: string;
+  /** Columns of priority 0 are always shown, others if there is room. */
+  readonly priority: number;
 }
 
-export interface WatchEvent<T> {
+export interface Row extends KubeObject {
+  readonly cells: readonly unknown[];
+}
+
+/** A list or a Table. */
+export interface ListAnswer {
+  readonly metadata?: { readonly resourceVersion?: string | undefined };
+  readonly items?: readonly KubeObject[] | null;
+  readonly columnDefinitions?: readonly Column[] | null;
+  readonly rows?: readonly { readonly cells: readonly unknown[]; readonly object: KubeObject }[] | null;
+}
+
+interface WatchEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
-  readonly object: T;
+  readonly object: KubeObject & ListAnswer;
 }
 
+export const AS_TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
+export const AS_OBJECTS = 'application/json';
+/** Events that arrive within this time are rendered together. Tables take longer to render. */
+const DRAW_MS = { objects: 16, table: 100 };
 const RETRY_MS = 1000;
 /** Permissions rarely change while the dashboard is open, so a forbidden list is retried less often. */
 const REFUSED_RETRY_MS = 15_000;
@@ -25,29 +44,33 @@ const REFUSALS = [401, 403];
 /** Keep watching a list this long after it is no longer shown, because users often go back to the previous view. */
 const LINGER_MS = 5000;
 
+/** The objects of a list, or the rows of a Table. */
+export function itemsOf({ items, rows }: ListAnswer): readonly KubeObject[] {
+  return items ?? rows?.map(({ cells, object: { metadata } }): Row => ({ cells, metadata })) ?? [];
+}
+
 /** A collection that is listed once and then watched. */
-export class LiveList {
-  readonly path: string;
+class LiveList {
+  readonly #path: string;
+  readonly #accept: string;
   readonly #items = new Map<string, KubeObject>();
   readonly #listeners = new Set<() => void>();
-  #snapshot: readonly KubeObject[] = [];
   /** The newest resourceVersion received. */
   #revision = '';
   #stream: Stream | undefined;
   #retry: ReturnType<typeof setTimeout> | undefined;
   #isRunning = false;
   #isScheduled = false;
+  /** The same array until something changes. */
+  items: readonly KubeObject[] = [];
+  columns: readonly Column[] = [];
   isLoaded = false;
   /** Why the list is currently not being updated; undefined if it is. */
   error: ApiError | undefined;
 
-  constructor(path: string) {
-    this.path = path;
-  }
-
-  /** Returns the same array until something changes. */
-  get items(): readonly KubeObject[] {
-    return this.#snapshot;
+  constructor(path: string, accept: string) {
+    this.#path = path;
+    this.#accept = accept;
   }
 
   subscribe(listener: () => void): () => void {
@@ -72,11 +95,12 @@ export class LiveList {
 
   async #list(): Promise<void> {
     try {
-      const answer = await kube<ListAnswer>(this.path);
+      const answer = await kube<ListAnswer>(this.#path, { accept: this.#accept });
       if (!this.#isRunning) return;
       this.#items.clear();
-      for (const item of answer.items ?? []) this.#items.set(keyOf(item), item);
-      this.#revision = answer.metadata.resourceVersion ?? '';
+      for (const item of itemsOf(answer)) this.#items.set(keyOf(item), item);
+      this.columns = answer.columnDefinitions ?? [];
+      this.#revision = answer.metadata?.resourceVersion ?? '';
       this.isLoaded = true;
       this.error = undefined;
       this.#changed();
@@ -87,28 +111,37 @@ export class LiveList {
   }
 
   #watch(): void {
-    this.#stream = openWatch<KubeObject>(this.path, this.#revision, {
-      onEvent: (event) => this.#apply(event),
-      onEnd: (why) => {
-        this.#stream = undefined;
-        if (!this.#isRunning) return;
-        if (why === '') this.#watch();
-        else this.#fail(new ApiError(0, undefined, why));
-      },
-    });
+    let rest = '';
+    const onData = (text: string) => {
+      const lines = (rest + text).split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines) if (line !== '') this.#apply(JSON.parse(line) as WatchEvent);
+    };
+    const onEnd = (why: string) => {
+      this.#stream = undefined;
+      if (!this.#isRunning) return;
+      if (why === '') this.#watch();
+      else this.#fail(new ApiError(0, undefined, why));
+    };
+    const query = `watch=1&allowWatchBookmarks=true&resourceVersion=${this.#revision}`;
+    const url = `${this.#path}${this.#path.includes('?') ? '&' : '?'}${query}`;
+    this.#stream = source.open('read', url, { onData, onEnd }, this.#accept);
   }
 
-  #apply({ type, object }: WatchEvent<KubeObject>): void {
+  #apply({ type, object }: WatchEvent): void {
     if (type === 'ERROR') {
       // The watch's revision was compacted, so everything is listed again.
       this.#stream?.end();
       this.#retry = setTimeout(() => void this.#list(), 0);
       return;
     }
-    this.#revision = object.metadata.resourceVersion ?? this.#revision;
+    const changed = this.#accept === AS_TABLE ? itemsOf(object) : [object];
+    this.#revision = (changed[0] ?? object).metadata?.resourceVersion ?? this.#revision;
     if (type === 'BOOKMARK') return;
-    if (type === 'DELETED') this.#items.delete(keyOf(object));
-    else this.#items.set(keyOf(object), object);
+    for (const item of changed) {
+      if (type === 'DELETED') this.#items.delete(keyOf(item));
+      else this.#items.set(keyOf(item), item);
+    }
     this.#changed();
   }
 
@@ -119,44 +152,25 @@ export class LiveList {
     if (this.#isRunning) this.#retry = setTimeout(() => void this.#list(), pauseMs);
   }
 
-  /** Batches events that arrive together into one render. */
   #changed(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setTimeout(() => {
-      this.#isScheduled = false;
-      this.#snapshot = [...this.#items.values()];
-      for (const listener of this.#listeners) listener();
-    }, 16);
+    setTimeout(
+      () => {
+        this.#isScheduled = false;
+        this.items = [...this.#items.values()];
+        for (const listener of this.#listeners) listener();
+      },
+      DRAW_MS[this.#accept === AS_TABLE ? 'table' : 'objects'],
+    );
   }
-}
-
-interface WatchOptions<T> {
-  readonly accept?: string;
-  readonly onEvent: (event: WatchEvent<T>) => void;
-  readonly onEnd: (why: string) => void;
-}
-
-export function openWatch<T>(
-  path: string,
-  revision: string,
-  { accept, onEvent, onEnd }: WatchOptions<T>,
-): Stream {
-  const query = `watch=1&allowWatchBookmarks=true&resourceVersion=${revision}`;
-  let rest = '';
-  const onData = (text: string) => {
-    const lines = (rest + text).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines) if (line !== '') onEvent(JSON.parse(line) as WatchEvent<T>);
-  };
-  return source.open('read', `${path}${path.includes('?') ? '&' : '?'}${query}`, { onData, onEnd }, accept);
 }
 
 const lists = new Map<string, LiveList>();
 
 /** All users of a path share one list. */
-export function liveList(path: string): LiveList {
-  const list = lists.get(path) ?? new LiveList(path);
-  lists.set(path, list);
+export function liveList(path: string, accept = AS_OBJECTS): LiveList {
+  const list = lists.get(`${accept} ${path}`) ?? new LiveList(path, accept);
+  lists.set(`${accept} ${path}`, list);
   return list;
 }

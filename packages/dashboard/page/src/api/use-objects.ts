@@ -1,11 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type ApiError, asApiError } from './http.ts';
-import { type KubeObject, liveList } from './live-list.ts';
-import { listAt, type Moment, moment } from './moment.ts';
+import { AS_OBJECTS, type Column, itemsOf, type KubeObject, type ListAnswer, liveList } from './live-list.ts';
+import { kubeAt, type Moment, moment } from './moment.ts';
 import { useStore } from './store.ts';
 
 export interface Objects<T> {
   readonly items: readonly T[];
+  /** Only for a Table. */
+  readonly columns?: readonly Column[];
   readonly isLoaded: boolean;
   readonly error?: ApiError | undefined;
 }
@@ -13,29 +15,32 @@ export interface Objects<T> {
 const NOTHING: Objects<never> = { items: [], isLoaded: false };
 
 /** A collection at the point in time that the UI shows: followed live, or listed at exactly that revision. */
-export function useObjects<T extends KubeObject>(path: string | undefined): Objects<T> {
-  const at = useStore(moment);
-  const [objects, setObjects] = useState<Objects<T>>(NOTHING);
-  useEffect(() => {
-    if (path === undefined) return undefined;
-    if (at !== undefined) return readPast<T>(path, at, setObjects);
-    const list = liveList(path);
-    const look = () =>
-      setObjects({
-        items: list.items as unknown as readonly T[],
-        isLoaded: list.isLoaded,
-        error: list.error,
-      });
-    if (list.isLoaded) look();
-    return list.subscribe(look);
-  }, [path, at?.revision]);
-  return path === undefined ? NOTHING : objects;
+export function useObjects<T extends KubeObject>(path: string | undefined, accept?: string): Objects<T> {
+  return useObjectsAt(path, useStore(moment), accept);
 }
 
-function readPast<T>(path: string, at: Moment, show: (objects: Objects<T>) => void): () => void {
+export function useObjectsAt<T extends KubeObject>(
+  path: string | undefined,
+  at: Moment | undefined,
+  accept = AS_OBJECTS,
+): Objects<T> {
+  const [objects, setObjects] = useState<Objects<KubeObject>>(NOTHING);
+  useEffect(() => {
+    if (path === undefined) return undefined;
+    if (at !== undefined) return readPast(path, at, accept, setObjects);
+    const list = liveList(path, accept);
+    const look = () =>
+      setObjects({ items: list.items, columns: list.columns, isLoaded: list.isLoaded, error: list.error });
+    if (list.isLoaded || list.error !== undefined) look();
+    return list.subscribe(look);
+  }, [path, at?.revision]);
+  return path === undefined ? NOTHING : (objects as Objects<T>);
+}
+
+function readPast(path: string, at: Moment, accept: string, show: (objects: Objects<KubeObject>) => void) {
   const stop = new AbortController();
-  listAt<T>(path, at, { signal: stop.signal }).then(
-    (items) => show({ items, isLoaded: true }),
+  kubeAt<ListAnswer>(path, at, { accept, signal: stop.signal }).then(
+    (list) => show({ items: itemsOf(list), columns: list.columnDefinitions ?? [], isLoaded: true }),
     (error: unknown) => stop.signal.aborted || show({ items: [], isLoaded: true, error: asApiError(error) }),
   );
   return () => stop.abort();

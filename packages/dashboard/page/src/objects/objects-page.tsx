@@ -1,8 +1,9 @@
 import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
-import { moment } from '../api/moment.ts';
+import { AS_TABLE, type Row } from '../api/live-list.ts';
 import { useStore } from '../api/store.ts';
+import { useObjects, useObjectsAt } from '../api/use-objects.ts';
 import { useRetry } from '../api/use-retry.ts';
 import { link, route } from '../shell/route.ts';
 import {
@@ -17,7 +18,6 @@ import {
   readKinds,
   sectionsOf,
 } from './kinds.ts';
-import { followTable, type Row, type Table } from './live-table.ts';
 import { ObjectPage } from './object-page.tsx';
 import { TextFilter } from './text-filter.tsx';
 
@@ -94,25 +94,22 @@ function KindList({ list, chosen }: { list: readonly Kind[]; chosen: Kind | unde
   );
 }
 
-const EMPTY: Table = { columns: [], rows: [], isLoaded: false };
 /** Only this many rows are shown; people filter longer tables instead of reading them. */
 const ROWS_MAX = 500;
 
 function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
-  const at = useStore(moment);
-  const [table, setTable] = useState<Table>(EMPTY);
   const namespace = query.get('namespace') ?? '';
   const labels = query.get('labels') ?? '';
   const text = query.get('text') ?? '';
   const path = `${collectionPath(kind, kind.namespaced ? namespace : '')}${labels === '' ? '' : `?labelSelector=${encodeURIComponent(labels)}`}`;
-  useEffect(() => followTable(path, at, setTable), [path, at]);
+  const table = useObjects<Row>(path, AS_TABLE);
   const set = (name: string) => (value: string) => {
     history.replaceState(null, '', link(kindParts(kind), { namespace, labels, text, [name]: value }));
     dispatchEvent(new HashChangeEvent('hashchange'));
   };
   const setFrom = (name: string) => (event: Event) => set(name)((event.target as HTMLInputElement).value);
-  const found = useMemo(() => filterRows(table.rows, text), [table.rows, text]);
-  const columns = table.columns
+  const found = useMemo(() => filterRows(table.items, text), [table.items, text]);
+  const columns = (table.columns ?? [])
     .map((column, i) => ({ ...column, i }))
     .filter(({ priority }) => priority === 0);
   const hasNamespaces = kind.namespaced && namespace === '';
@@ -134,7 +131,7 @@ function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
           {kind.namespaced && <NamespaceSelect value={namespace} onChange={setFrom('namespace')} />}
         </div>
       </header>
-      {table.error !== undefined && <p class="notice is-bad">{table.error}</p>}
+      {table.error !== undefined && <p class="notice is-bad">{table.error.message}</p>}
       <div class="table-box card">
         <table>
           <thead>
@@ -148,7 +145,7 @@ function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
             </tr>
           </thead>
           <tbody>
-            {found.slice(0, ROWS_MAX).map(({ cells, object: { metadata } }) => (
+            {found.slice(0, ROWS_MAX).map(({ cells, metadata }) => (
               <tr key={metadata.uid ?? metadata.name}>
                 {hasNamespaces && <td class="quiet">{metadata.namespace}</td>}
                 {columns.map(({ name, i }) => (
@@ -166,10 +163,10 @@ function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
             ))}
           </tbody>
         </table>
-        {!table.isLoaded && <p class="table-empty">Loading …</p>}
+        {!table.isLoaded && table.error === undefined && <p class="table-empty">Loading …</p>}
         {table.isLoaded && found.length === 0 && table.error === undefined && (
           <p class="table-empty">
-            {table.rows.length === 0 ? 'No resources found.' : 'No resources match the filter.'}
+            {table.items.length === 0 ? 'No resources found.' : 'No resources match the filter.'}
           </p>
         )}
         {found.length > ROWS_MAX && (
@@ -181,11 +178,10 @@ function Collection({ kind, query }: { kind: Kind; query: URLSearchParams }) {
 }
 
 function NamespaceSelect({ value, onChange }: { value: string; onChange: (event: Event) => void }) {
-  const [table, setTable] = useState<Table>(EMPTY);
-  useEffect(() => followTable('/api/v1/namespaces', undefined, setTable), []);
-  const names = table.rows.map(({ object }) => object.metadata.name).sort();
+  const { items, error } = useObjectsAt('/api/v1/namespaces', undefined);
+  const names = items.map(({ metadata }) => metadata.name).sort();
   // A user who may not list namespaces can still enter the name of one.
-  if (table.error !== undefined && names.length === 0) {
+  if (error !== undefined && names.length === 0) {
     return (
       <input
         class="field"
@@ -220,12 +216,12 @@ function filterRows(rows: readonly Row[], text: string): readonly Row[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const sorted = rows.toSorted(
     (a, b) =>
-      (a.object.metadata.namespace ?? '').localeCompare(b.object.metadata.namespace ?? '') ||
-      a.object.metadata.name.localeCompare(b.object.metadata.name, undefined, { numeric: true }),
+      (a.metadata.namespace ?? '').localeCompare(b.metadata.namespace ?? '') ||
+      a.metadata.name.localeCompare(b.metadata.name, undefined, { numeric: true }),
   );
   if (words.length === 0) return sorted;
-  return sorted.filter(({ cells, object }) => {
-    const all = `${object.metadata.namespace ?? ''} ${cells.join(' ')}`.toLowerCase();
+  return sorted.filter(({ cells, metadata }) => {
+    const all = `${metadata.namespace ?? ''} ${cells.join(' ')}`.toLowerCase();
     return words.every((word) => all.includes(word));
   });
 }
