@@ -25,7 +25,7 @@ const OUTPUT = path.join(ROOT, 'packages/api/src/generated');
 async function main(argv: readonly string[]): Promise<void> {
   // 1. Read the published description.
   const folder = argv[0] ?? process.env['KUBELAB_API_DATA'] ?? path.join(ROOT, '../shared/data');
-  const swagger = (await readJson(folder, 'swagger-v1.35.json')) as Swagger;
+  const swagger = JSON.parse(await readFile(path.join(folder, 'swagger-v1.35.json'), 'utf8')) as Swagger;
   const protoFolder = argv[1] ?? process.env['KUBELAB_API_PROTO'];
 
   // 2. Find out what kubelab serves, and which definitions that needs.
@@ -62,10 +62,6 @@ async function main(argv: readonly string[]): Promise<void> {
   process.stdout.write(
     `${resources.length} resources, ${names.size} definitions → ${path.relative(ROOT, OUTPUT)}\n`,
   );
-}
-
-async function readJson(folder: string, name: string): Promise<unknown> {
-  return JSON.parse(await readFile(path.join(folder, name), 'utf8'));
 }
 
 async function write(name: string, text: string): Promise<void> {

@@ -4,13 +4,8 @@
  * (`DiscoveryV1EndpointPort`).
  */
 export function shortNames(definitions: readonly string[], kinds: ReadonlySet<string>): Map<string, string> {
-  const claims = new Map<string, string[]>();
-  for (const id of definitions) {
-    const name = lastSegment(id);
-    claims.set(name, [...(claims.get(name) ?? []), id]);
-  }
   const names = new Map<string, string>();
-  for (const [name, ids] of claims) {
+  for (const [name, ids] of Map.groupBy(definitions, lastSegment)) {
     const [winner, ...others] = ids.sort((a, b) => rank(a, kinds) - rank(b, kinds));
     if (winner !== undefined) names.set(winner, name);
     for (const id of others) names.set(id, prefixed(id));

@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { ProtobufFields } from './protobuf.ts';
+import { PROTO_SCALARS, type ProtobufFields } from './protobuf.ts';
 
 type Fields = Record<string, readonly (string | number)[]>;
 
@@ -23,7 +23,7 @@ const MAP_FIELD = /^map<(\w+), *\.?([\w.]+)> (\w+) = (\d+)/;
 function readMessages(text: string, messages: Record<string, Fields>): void {
   let pkg = '';
   let fields: Fields = {};
-  const full = (type: string) => (SCALARS.has(type) || type.includes('.') ? type : `${pkg}.${type}`);
+  const full = (type: string) => (PROTO_SCALARS.has(type) || type.includes('.') ? type : `${pkg}.${type}`);
   for (const line of text.split('\n').map((raw) => raw.trim())) {
     const [, packageName] = /^package ([\w.]+);/.exec(line) ?? [];
     const [, message] = /^message (\w+) \{/.exec(line) ?? [];
@@ -38,5 +38,3 @@ function readMessages(text: string, messages: Record<string, Fields>): void {
     if (keyType !== undefined) fields[mapName] = [Number(mapNumber), 'map', keyType, full(valueType)];
   }
 }
-
-const SCALARS = new Set(['string', 'bool', 'bytes', 'int32', 'int64', 'double']);

@@ -18,7 +18,7 @@ export type ProtobufTable = Record<
   Record<string, [name: string, type: string, label?: 'repeated' | 'map']>
 >;
 
-const PROTO_SCALARS = new Set(['string', 'bool', 'bytes', 'int32', 'int64', 'double']);
+export const PROTO_SCALARS = new Set(['string', 'bool', 'bytes', 'int32', 'int64', 'double']);
 
 /** Messages that the server sends although they are missing from the OpenAPI description. */
 const EXTRA_MESSAGES = ['PartialObjectMetadata', 'PartialObjectMetadataList'].map(

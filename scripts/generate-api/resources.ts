@@ -1,3 +1,4 @@
+import { compareText } from '@kubelab/component-base/text';
 import { CATEGORIES, SHORT_NAMES, STORAGE_PREFIXES } from './served.ts';
 import type { GroupVersionKind, Operation, Swagger } from './swagger.ts';
 
@@ -40,15 +41,6 @@ const VERBS: Readonly<Record<string, string>> = {
   deletecollection: 'deletecollection',
   get: 'get',
   list: 'list',
-  patch: 'patch',
-  post: 'create',
-  put: 'update',
-};
-
-/** Connect subresources (`exec`, `proxy`) are authorized by HTTP method. */
-const CONNECT_VERBS: Readonly<Record<string, string>> = {
-  delete: 'delete',
-  get: 'get',
   patch: 'patch',
   post: 'create',
   put: 'update',
@@ -119,15 +111,14 @@ function subresourceOf(
   const verbs = Object.entries(operations).flatMap(([method, operation]) => {
     const action = operation['x-kubernetes-action'];
     if (action === undefined) return [];
-    return (action === 'connect' ? CONNECT_VERBS[method] : VERBS[action]) ?? [];
+    // Connect subresources (`exec`, `proxy`) are authorized by HTTP method.
+    return VERBS[action === 'connect' ? method : action] ?? [];
   });
   return { name, group, version, kind, verbs: [...new Set(verbs)].sort() };
 }
 
 function byGroupVersionPlural(a: Resource, b: Resource): number {
-  return compare(a.group, b.group) || compare(a.version, b.version) || compare(a.plural, b.plural);
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b);
+  return (
+    compareText(a.group, b.group) || compareText(a.version, b.version) || compareText(a.plural, b.plural)
+  );
 }

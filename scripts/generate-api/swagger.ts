@@ -26,7 +26,6 @@ export interface Property {
 export interface Operation {
   readonly 'x-kubernetes-action'?: string;
   readonly 'x-kubernetes-group-version-kind'?: GroupVersionKind;
-  readonly parameters?: readonly unknown[];
 }
 
 export interface GroupVersionKind {

@@ -1,7 +1,7 @@
 /** Reads the texts of a lesson's page, and embeds the files that their links and images refer to. */
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, extname, join, relative, resolve } from 'node:path';
-import { errorMessage } from '@kubelab/component-base';
+import { attempt, errorMessage } from '@kubelab/component-base';
 import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { mapElements, parseMarkdown } from './core/markdown.ts';
 import type { Page } from './core/scenario.ts';
@@ -104,13 +104,9 @@ function imageUrl(path: string): string | undefined {
 
 /** The fragment is a region name or a line range such as `L10-L20`. For a Markdown file, the whole file is returned. */
 function linesOf(path: string, fragment: string): string | undefined {
-  let lines: string[];
-  try {
-    lines = readTextFile(path).trimEnd().split('\n');
-  } catch {
-    // The file is too large to show, or is binary.
-    return undefined;
-  }
+  // The file may be too large to show, or binary.
+  const lines = attempt(() => readTextFile(path).trimEnd().split('\n'));
+  if (lines === undefined) return undefined;
   if (fragment === '' || path.endsWith('.md')) return lines.join('\n');
   const [, first, last = first] = /^L(\d+)(?:-L(\d+))?$/.exec(fragment) ?? [];
   if (first !== undefined) return lines.slice(Number(first) - 1, Number(last)).join('\n') || undefined;

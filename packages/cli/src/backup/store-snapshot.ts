@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { errorMessage } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
 import { gatewayAccess } from '@kubelab/lab/folder';
-import { inside, type LabPlan, membersOf } from '@kubelab/lab/plan';
+import { inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { StoreGateway } from '@kubelab/lab/saves';
 import { kubelabCommand } from '@kubelab/lab/self';
 
@@ -47,23 +47,20 @@ export async function restoreStore(
   snapshot: string,
   dataOf: (member: string) => string,
 ): Promise<void> {
-  for (const { name } of membersOf(plan, 'etcd')) {
-    const { command, args } = kubelabCommand(['etcd-lite', 'restore', snapshot, ...clusterFlags(plan, name)]);
-    await promisify(execFile)(command, [...args, `--data-dir=${dataOf(name)}`]);
+  for (const etcd of membersOf(plan, 'etcd')) {
+    const { command, args } = kubelabCommand(['etcd-lite', 'restore', snapshot, ...clusterFlags(plan, etcd)]);
+    await promisify(execFile)(command, [...args, `--data-dir=${dataOf(etcd.name)}`]);
   }
 }
 
-function clusterFlags(plan: LabPlan, name: string): string[] {
-  const members = membersOf(plan, 'etcd');
-  const urlOf = (member: (typeof members)[number]) => `https://${inside(member, 'peer')}`;
+function clusterFlags(plan: LabPlan, member: MemberPlan): string[] {
+  const urlOf = (each: MemberPlan) => `https://${inside(each, 'peer')}`;
+  const cluster = membersOf(plan, 'etcd').map((each) => `${each.name}=${urlOf(each)}`);
   return [
-    `--name=${name}`,
-    `--initial-cluster=${members.map((member) => `${member.name}=${urlOf(member)}`).join(',')}`,
+    `--name=${member.name}`,
+    `--initial-cluster=${cluster.join(',')}`,
     `--initial-cluster-token=${plan.name}`,
-    `--initial-advertise-peer-urls=${members
-      .filter((member) => member.name === name)
-      .map(urlOf)
-      .join(',')}`,
+    `--initial-advertise-peer-urls=${urlOf(member)}`,
     `--bump-revision=${REVISIONS_BEYOND}`,
     '--mark-compacted',
   ];

@@ -1,3 +1,4 @@
+import { deltaOf, type Fields, isFields } from '@kubelab/inspect/recording';
 import { type Document, isMap, isSeq, parseDocument, type Tags } from 'yaml';
 
 /**
@@ -47,7 +48,6 @@ function withoutTimes(tags: Tags): Tags {
 }
 
 type Path = readonly (string | number)[];
-type Fields = Readonly<Record<string, unknown>>;
 
 class Merge {
   readonly conflicts: Conflict[] = [];
@@ -131,10 +131,6 @@ class Merge {
   }
 }
 
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 /** True for lists whose items have unique names, such as containers, variables, volumes and conditions. */
 function isNamedList(value: unknown): value is readonly Fields[] {
   if (!Array.isArray(value) || !value.every(isFields)) return false;
@@ -148,10 +144,5 @@ function nameOf(item: Fields): string {
 }
 
 function isSame(a: unknown, b: unknown): boolean {
-  if (Object.is(a, b)) return true;
-  if (Array.isArray(a) && Array.isArray(b))
-    return a.length === b.length && a.every((item, i) => isSame(item, b[i]));
-  if (!isFields(a) || !isFields(b)) return false;
-  const keys = Object.keys(a);
-  return keys.length === Object.keys(b).length && keys.every((key) => key in b && isSame(a[key], b[key]));
+  return Object.is(a, b) || deltaOf(a, b) === undefined;
 }

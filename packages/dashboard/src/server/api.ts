@@ -99,7 +99,7 @@ export class Api {
         ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
         ...(body === undefined ? {} : { 'content-length': String(body.length) }),
       },
-      ...(signal === undefined ? {} : { signal }),
+      signal,
     };
     return new Promise((resolve, reject) => {
       const outgoing = https().request(options, (answer) => {

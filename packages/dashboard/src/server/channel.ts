@@ -64,14 +64,9 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
       case 'read':
       case 'exec':
         if (stream !== undefined) return;
-        if (streams.size >= STREAMS_MAX) {
-          tell(id, 'end', `a browser tab can have at most ${STREAMS_MAX} streams`);
-          return;
-        }
-        if (message.path.startsWith(LESSON_PATH)) {
-          lesson(id, message.path);
-          return;
-        }
+        if (streams.size >= STREAMS_MAX)
+          return tell(id, 'end', `a browser tab can have at most ${STREAMS_MAX} streams`);
+        if (message.path.startsWith(LESSON_PATH)) return lesson(id, message.path);
         streams.set(
           id,
           message.op === 'read' ? read(id, message.path, message.accept) : exec(id, message.path),
@@ -81,10 +76,8 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
 
   /** DASH-5: only the administrator can access a lesson, because its terminal is a root shell on a node. */
   function lesson(id: number, path: string): void {
-    if (visitor.token !== undefined) {
-      tell(id, 'end', 'Only the administrator of the lab can run a lesson.');
-      return;
-    }
+    if (visitor.token !== undefined)
+      return tell(id, 'end', 'Only the administrator of the lab can run a lesson.');
     const isBehind = () => socket.bufferedAmount > BUFFERED_BYTES_MAX;
     streams.set(
       id,
@@ -108,10 +101,7 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
           token: visitor.token,
           signal: stop.signal,
         });
-        if (answer.statusCode !== 200) {
-          finish(id, await failure(answer));
-          return;
-        }
+        if (answer.statusCode !== 200) return finish(id, await failure(answer));
         tell(id, 'open');
         const decoder = new StringDecoder('utf8');
         for await (const part of answer as AsyncIterable<Buffer>) {

@@ -30,10 +30,7 @@ export async function forwardToApi(
   response: ServerResponse,
 ): Promise<void> {
   const body = await readAtMost(request, BODY_BYTES_MAX);
-  if (body === undefined) {
-    answer(response, 413, `the request is larger than ${BODY_BYTES_MAX} bytes`);
-    return;
-  }
+  if (body === undefined) return answer(response, 413, `the request is larger than ${BODY_BYTES_MAX} bytes`);
   const gone = new AbortController();
   response.once('close', () => gone.abort());
   try {

@@ -60,10 +60,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const refused = refusal(requestOrigin(request));
-    if (refused !== undefined) {
-      answer(response, 403, refused);
-      return;
-    }
+    if (refused !== undefined) return answer(response, 403, refused);
     const url = new URL(request.url ?? '/', 'http://dashboard');
     const path = url.pathname;
     const withVisitor = (serve: (visitor: Visitor) => Promise<void>) => {
@@ -76,10 +73,8 @@ export function createDashboardServer(deps: ServeDeps): Server {
       return withVisitor((visitor) => forwardToApi(api, visitor, request, response));
     if (path.startsWith('/control/'))
       return withVisitor((visitor) => passControl(visitor, request, response, path.slice('/control'.length)));
-    if (request.method !== 'GET' && request.method !== 'HEAD') {
-      answer(response, 405, 'only GET is allowed here');
-      return;
-    }
+    if (request.method !== 'GET' && request.method !== 'HEAD')
+      return answer(response, 405, 'only GET is allowed here');
     if (path === '/demo') return withVisitor(() => offerDemo(response));
     if (path === '/traces')
       return withVisitor((visitor) => serveTraces(visitor, response, url.searchParams.get('since') ?? ''));
@@ -93,8 +88,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     const verdict = checkKey(secret, key, clock.now());
     if (verdict === 'valid') {
       giveCookie(request, response);
-      site.plain(response, 200, '<p>Opening the lab.</p>', 0);
-      return;
+      return site.plain(response, 200, '<p>Opening the lab.</p>', 0);
     }
     const why =
       verdict === 'expired'
@@ -126,10 +120,8 @@ export function createDashboardServer(deps: ServeDeps): Server {
     if (request.method === 'POST') {
       const body = await readAtMost(request, LOGIN_BYTES_MAX);
       const given = body === undefined ? undefined : tokenIn(body.toString('utf8'));
-      if (given === undefined || given.length > TOKEN_LENGTH_MAX) {
-        answer(response, 400, `expected a token of at most ${TOKEN_LENGTH_MAX} characters`);
-        return;
-      }
+      if (given === undefined || given.length > TOKEN_LENGTH_MAX)
+        return answer(response, 400, `expected a token of at most ${TOKEN_LENGTH_MAX} characters`);
       token = given === '' ? undefined : given;
       giveCookie(request, response, token);
     }
@@ -142,16 +134,18 @@ export function createDashboardServer(deps: ServeDeps): Server {
     response: ServerResponse,
     path: string,
   ): Promise<void> {
-    if (control === undefined) {
-      answer(response, 404, 'this dashboard was started without a control service');
-      return;
-    }
+    if (control === undefined)
+      return answer(response, 404, 'this dashboard was started without a control service');
     const method = request.method ?? 'GET';
     const access = await controlAccess(api, visitor.token, method, path);
     if (access.type === 'refused') {
       // The UI uses the reason to distinguish a rejected token from a missing key.
-      answer(response, access.code, access.message, access.code === 401 ? 'Unauthorized' : 'Forbidden');
-      return;
+      return answer(
+        response,
+        access.code,
+        access.message,
+        access.code === 401 ? 'Unauthorized' : 'Forbidden',
+      );
     }
     try {
       const found = await control.send(method, path);
@@ -226,13 +220,7 @@ function cookieName({ headers }: IncomingMessage): string {
 }
 
 function requestOrigin({ method, headers }: IncomingMessage) {
-  const site = headers['sec-fetch-site'];
-  return {
-    method,
-    host: headers.host,
-    origin: headers.origin,
-    site: typeof site === 'string' ? site : undefined,
-  };
+  return { method, host: headers.host, origin: headers.origin, site: headers['sec-fetch-site'] };
 }
 
 function tokenIn(text: string): string | undefined {

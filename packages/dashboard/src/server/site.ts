@@ -116,6 +116,6 @@ const PLAIN_STYLE =
   'font:1.05rem/1.6 system-ui,sans-serif;background:light-dark(#f6f4ef,#12161b);color:light-dark(#22282f,#e3e6e8)}' +
   'main{max-width:34rem;padding:2rem}code{font-family:ui-monospace,monospace}pre{white-space:pre-wrap}';
 
-export function escapeHtml(text: string): string {
+function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }

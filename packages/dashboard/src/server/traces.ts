@@ -1,5 +1,6 @@
 import { json } from 'node:stream/consumers';
 import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
+import type { Member } from '@kubelab/inspect/members';
 import type { Step, TraceData } from '@kubelab/inspect/trace';
 import type { Api } from './api.ts';
 import type { Control } from './control.ts';
@@ -14,12 +15,7 @@ const REFUSALS: Readonly<Record<number, string>> = {
   404: "keeps no traces: it is upstream's kube-apiserver, or was started with --tracing=false",
 };
 
-interface StoreMember {
-  readonly name: string;
-  readonly kind: string;
-  readonly state: string;
-  readonly store?: { readonly appliedIndex: number };
-}
+type StoreMember = Member & { readonly store?: { readonly appliedIndex: number } };
 
 /** The steps of all API servers as the visitor may see them, with the Raft index of each write. */
 export async function gatherTraces(

@@ -48,8 +48,6 @@ export interface PodLike {
 
 export interface ContainerStatusLike {
   readonly name: string;
-  readonly ready?: boolean | undefined;
-  readonly restartCount?: number | undefined;
   readonly state?:
     | {
         readonly waiting?: { readonly reason?: string | undefined } | undefined;

@@ -1,4 +1,4 @@
-import { errorMessage } from '@kubelab/component-base/errors';
+import { attempt, errorMessage } from '@kubelab/component-base/errors';
 import { type Ask, source } from './source.ts';
 
 /** An error response of the API, with the server's message. */
@@ -69,12 +69,8 @@ export function mergePatch(path: string, body: unknown): Promise<unknown> {
 }
 
 function statusOf(text: string): Status | undefined {
-  try {
-    const value = JSON.parse(text) as Status;
-    return typeof value.message === 'string' ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const status = attempt(() => JSON.parse(text) as Status | null);
+  return typeof status?.message === 'string' ? status : undefined;
 }
 
 export function asApiError(error: unknown): ApiError {

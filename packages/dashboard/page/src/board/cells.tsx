@@ -1,30 +1,29 @@
+import { keyOf } from '@kubelab/inspect/objects';
 import { memo } from 'preact/compat';
 import { podState } from '../../../src/core/pod-state.ts';
 import { workloadOf } from '../../../src/core/workloads.ts';
 import type { PodObject } from './types.ts';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-interface CellsProps {
+export interface CellsProps {
   readonly pods: readonly PodObject[];
   readonly hasNames: boolean;
   readonly lit: ReadonlySet<string> | undefined;
   readonly onPick: (pod: PodObject) => void;
 }
 
-const uidOf = (pod: PodObject) => pod.metadata.uid ?? pod.metadata.name;
-
 export function Cells({ pods, hasNames, lit, onPick }: CellsProps) {
-  const shown = useExitAnimation(pods, uidOf);
+  const shown = useExitAnimation(pods);
   return (
     <div class="cells">
       {shown.map(({ item, isGone, isNew }) => (
         <Cell
-          key={uidOf(item)}
+          key={keyOf(item)}
           pod={item}
           hasName={hasNames}
           isGone={isGone}
           isNew={isNew}
-          isLit={lit?.has(uidOf(item)) === true}
+          isLit={lit?.has(keyOf(item)) === true}
           onPick={onPick}
         />
       ))}
@@ -66,26 +65,19 @@ const Cell = memo(({ pod, hasName, isGone, isNew, isLit, onPick }: CellProps) =>
 });
 
 /** The name without the hash of the template, which all pods of a Deployment share. */
-export function shortName(pod: PodObject): string {
+function shortName(pod: PodObject): string {
   const { name } = pod.metadata;
   const workload = workloadOf(pod);
   return workload.kind === 'Deployment' ? `${workload.name}-${name.slice(name.lastIndexOf('-') + 1)}` : name;
 }
 
-interface AnimatedItem<T> {
-  readonly item: T;
-  readonly isGone: boolean;
-  /** True if the item was added after the first rendering, so that its arrival is animated. */
-  readonly isNew: boolean;
-}
-
 const LINGER_MS = 260;
 
-/** The items, plus those removed a moment ago, so that their removal can be animated. */
-function useExitAnimation<T>(items: readonly T[], keyOf: (item: T) => string): readonly AnimatedItem<T>[] {
-  const last = useRef<readonly T[]>(items);
+/** The items, plus those removed a moment ago, so that their removal can be animated. `isNew` marks those added after the first render. */
+function useExitAnimation(items: readonly PodObject[]) {
+  const last = useRef(items);
   const first = useRef(new Set(items.map(keyOf)));
-  const [gone, setGone] = useState<readonly T[]>([]);
+  const [gone, setGone] = useState<readonly PodObject[]>([]);
   useEffect(() => {
     const here = new Set(items.map(keyOf));
     const left = last.current.filter((item) => !here.has(keyOf(item)));

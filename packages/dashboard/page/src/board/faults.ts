@@ -112,13 +112,9 @@ function stateFor(
   kind: string,
   { cluster, leaders }: { readonly cluster: Cluster; readonly leaders: Leaders },
 ): ClusterState {
-  const leader = leaders.get(kind);
   const lease: LeaseObject | undefined =
     kind === 'node' ? liveList(nodeLeasePath(member)).items[0] : undefined;
   const { renewTime, leaseDurationSeconds = 4 } = lease?.spec ?? {};
-  return {
-    ...cluster,
-    ...(leader === undefined ? {} : { leader }),
-    ...(renewTime === undefined ? {} : { heartbeat: { renewTime, leaseSeconds: leaseDurationSeconds } }),
-  };
+  const heartbeat = renewTime === undefined ? undefined : { renewTime, leaseSeconds: leaseDurationSeconds };
+  return { ...cluster, leader: leaders.get(kind), heartbeat };
 }

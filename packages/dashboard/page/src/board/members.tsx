@@ -13,10 +13,12 @@ const GROUPS: readonly (readonly [title: string, kinds: readonly string[]])[] = 
   ['Other components', ['addons', 'lb', 'images', 'dashboard']],
 ];
 
+export type Act = (member: Member, operation: Operation) => void;
+
 interface Props {
   readonly lab: Lab;
   readonly leaders: Leaders;
-  readonly onAct: (member: Member, operation: Operation) => void;
+  readonly onAct: Act;
 }
 
 /** The control plane components, each with its role and actions. */
@@ -73,10 +75,7 @@ export function KillOrStart({ member, onAct }: { member: Member } & Pick<Props, 
 }
 
 /** The actions that are available in the current state of a node or component. */
-export function memberActions(
-  member: Member | undefined,
-  onAct: (member: Member, operation: Operation) => void,
-): MenuItem[] {
+export function memberActions(member: Member | undefined, onAct: Act): MenuItem[] {
   if (member === undefined || source.isReadOnly) return [];
   // A lesson cannot continue without its node, so that node only gets the recovery actions.
   const mayFail = !isLessonNode(member);

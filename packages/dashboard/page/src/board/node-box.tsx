@@ -1,28 +1,28 @@
 import { isNodeReady } from '@kubelab/api/conditions';
 import { memo } from 'preact/compat';
 import { podState, type PodTone } from '../../../src/core/pod-state.ts';
-import type { Member, Operation } from '../api/lab.ts';
+import type { Member } from '../api/lab.ts';
 import { Menu } from '../shell/menu.tsx';
 import { attempt } from '../shell/notices.tsx';
-import { Cells } from './cells.tsx';
-import { memberActions, KillOrStart } from './members.tsx';
+import { Cells, type CellsProps } from './cells.tsx';
+import { type Act, memberActions, KillOrStart } from './members.tsx';
 import { cordon, drain } from './node-actions.ts';
 import type { NodeObject, PodObject } from './types.ts';
 
-interface Props {
+export interface NodeProps extends Omit<CellsProps, 'hasNames'> {
   readonly node: NodeObject;
   readonly member: Member | undefined;
-  readonly pods: readonly PodObject[];
+  readonly onAct: Act;
+}
+
+interface Props extends NodeProps {
   readonly hasNames: boolean;
   readonly isRoomy: boolean;
   /** With very many nodes, each is only a name and one bar, divided by the states of its pods. */
   readonly isBar: boolean;
   /** The past can be viewed but not changed. */
   readonly isLive: boolean;
-  readonly lit: ReadonlySet<string> | undefined;
-  readonly onPick: (pod: PodObject) => void;
   readonly onPickNode: (node: NodeObject) => void;
-  readonly onAct: (member: Member, operation: Operation) => void;
 }
 
 export const NodeBox = memo((props: Props) => {

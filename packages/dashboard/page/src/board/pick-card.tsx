@@ -1,21 +1,20 @@
 import { isNodeReady } from '@kubelab/api/conditions';
 import { podState } from '../../../src/core/pod-state.ts';
-import type { Member, Operation } from '../api/lab.ts';
 import { source } from '../api/source.ts';
 import { Button } from '../shell/button.tsx';
 import { CardHead } from '../shell/card-head.tsx';
 import { link } from '../shell/route.ts';
 import { Cells } from './cells.tsx';
 import { memberActions } from './members.tsx';
-import type { NodeObject, PodObject } from './types.ts';
+import type { NodeProps } from './node-box.tsx';
+import type { PodObject } from './types.ts';
 
-interface PodProps {
-  readonly pod: PodObject;
+interface Closable {
   readonly onClose: () => void;
 }
 
 /** Details of the pod that was clicked on the board, and links to its pages. */
-export function PodCard({ pod, onClose }: PodProps) {
+export function PodCard({ pod, onClose }: { pod: PodObject } & Closable) {
   const { name, namespace = '' } = pod.metadata;
   const to = (tab?: string) => link(['objects', '-', 'v1', 'pods', namespace, name], { tab });
   return (
@@ -45,18 +44,8 @@ export function PodCard({ pod, onClose }: PodProps) {
   );
 }
 
-interface NodeProps {
-  readonly node: NodeObject;
-  readonly member: Member | undefined;
-  readonly pods: readonly PodObject[];
-  readonly lit: ReadonlySet<string> | undefined;
-  readonly onPick: (pod: PodObject) => void;
-  readonly onAct: (member: Member, operation: Operation) => void;
-  readonly onClose: () => void;
-}
-
 /** Details of one node. Its pods are always listed by name, however dense the board is. */
-export function NodeCard({ node, member, pods, lit, onPick, onAct, onClose }: NodeProps) {
+export function NodeCard({ node, member, pods, lit, onPick, onAct, onClose }: NodeProps & Closable) {
   const { name } = node.metadata;
   const actions = memberActions(member, onAct).filter(({ isHidden }) => !isHidden);
   return (

@@ -1,23 +1,15 @@
+import { attempt } from '@kubelab/component-base/errors';
+
 /** `auto` follows the system. */
 type Theme = 'auto' | 'light' | 'dark';
 const KEY = 'kubelab-theme';
 
 /** A page that was opened from a file or in a sandbox may have no storage. */
-function storage(): Storage | undefined {
-  try {
-    return localStorage;
-  } catch {
-    return undefined;
-  }
-}
-
-function read(): Theme {
-  const text = storage()?.getItem(KEY);
-  return text === 'light' || text === 'dark' ? text : 'auto';
-}
+const storage = attempt(() => localStorage);
+const stored = storage?.getItem(KEY);
 
 /** The theme applies to the whole page. */
-let theme = read();
+let theme: Theme = stored === 'light' || stored === 'dark' ? stored : 'auto';
 
 function apply(): void {
   const { dataset } = document.documentElement;
@@ -32,8 +24,8 @@ export function toggleTheme(): void {
   const isDark = theme === 'dark' || (theme === 'auto' && systemIsDark);
   const next = isDark ? 'light' : 'dark';
   const value = (next === 'dark') === systemIsDark ? 'auto' : next;
-  if (value === 'auto') storage()?.removeItem(KEY);
-  else storage()?.setItem(KEY, value);
+  if (value === 'auto') storage?.removeItem(KEY);
+  else storage?.setItem(KEY, value);
   theme = value;
   apply();
 }

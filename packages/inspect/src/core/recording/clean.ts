@@ -4,6 +4,7 @@
  * Invariants
  *   REC-1  a recording keeps only allowlisted fields of a Secret, and no copy of its values in any nesting of the known encodings
  */
+import { attempt } from '@kubelab/component-base/errors';
 import { fieldOf } from './delta.ts';
 import { bytesOf, fromBase64, TextCache, textOf } from './redact/bytes.ts';
 import { isCredentialField, isSecretManifest } from './redact/credentials.ts';
@@ -183,9 +184,5 @@ function namesIn(object: object): string[] {
 
 /** The object or list in a text such as `last-applied-configuration`. */
 function jsonIn(text: string): unknown {
-  try {
-    return /^\s*[[{]/.test(text) ? JSON.parse(text) : undefined;
-  } catch {
-    return undefined;
-  }
+  return /^\s*[[{]/.test(text) ? attempt<unknown>(() => JSON.parse(text)) : undefined;
 }

@@ -1,6 +1,6 @@
 export { answerFrom, refusal } from './answer.ts';
 export { Cleaner, LEFT_OUT } from './clean.ts';
-export { deltaOf, withDelta } from './delta.ts';
+export { deltaOf, type Fields, isFields, withDelta } from './delta.ts';
 export { differences, pathText } from './differences.ts';
 export * from './format.ts';
 export { Replay } from './replay.ts';

@@ -3,6 +3,7 @@ import type { CronJob, Job, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { getCondition } from '@kubelab/api/conditions';
 import { parseCron } from '@kubelab/api/cron';
+import { attempt } from '@kubelab/component-base/errors';
 import { gatherRejected, type Rejected, whyRejected } from './admission.ts';
 import { PATIENCE_MS } from './elapsed.ts';
 import {
@@ -226,10 +227,6 @@ function dueTime(cronJob: CronJob): number | undefined {
     Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp),
     lastEditMs(cronJob),
   );
-  try {
-    return parseCron(spec.schedule, spec.timeZone).next(afterMs);
-  } catch {
-    // The controller's events report an invalid schedule.
-    return undefined;
-  }
+  // The controller's events report an invalid schedule.
+  return attempt(() => parseCron(spec.schedule, spec.timeZone).next(afterMs));
 }
