@@ -218,6 +218,15 @@ suite('the lesson controls in the dashboard', {
     await answering(true, () => button('Next lesson').click());
     await page.getByRole('heading', { name: 'Lesson two' }).waitFor();
     await button('Next').waitFor();
+    await button('All lessons').click();
+    await page.getByRole('button', { name: /^Two writers/ }).click();
+    await page.getByRole('heading', { name: /^Two writers/ }).waitFor();
+    await button('Next').click();
+    await button('Hint').click();
+    await page.locator('.lesson-help').waitFor();
+    await answering(true, () => button('Again').click());
+    await page.locator('.lesson-help').waitFor({ state: 'detached' });
+    await button('Next').waitFor();
     // The resets have restarted the controller manager, which is not a fault.
     assert.equal(await page.locator('.watch.card').count(), 0);
   });
