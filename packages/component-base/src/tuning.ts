@@ -1,9 +1,9 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * False if `KUBELAB_TUNING=off` is set. The process then disables optional speed and memory optimizations (`etcd-lite/src/tuning/`, and
- * writes that block the event loop). Its behaviour stays the same, which helps to rule out an optimization as the cause of a bug. The
- * setting applies to the whole process.
+ * False if `KUBELAB_TUNING=off` is set. The process then disables optional speed and memory optimizations (`etcd-lite/src/tuning/`,
+ * batched gRPC calls, and writes that block the event loop). Its behaviour stays the same, which helps to rule out an optimization as the
+ * cause of a bug. The setting applies to the whole process.
  */
 export const isTuned = process.env['KUBELAB_TUNING'] !== 'off';
 

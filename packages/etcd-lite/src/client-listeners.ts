@@ -30,6 +30,7 @@ export function clientListeners(
       ...(httpUrls.length === 0 && { onHttp }),
     });
     rpcs.serveBy(server);
+    server.acceptBatches();
     await listen(server, flags['listen-client-urls']);
     if (httpUrls.length > 0) await listen(new GrpcServer({ onHttp }), httpUrls);
     const metricsUrls = flags['listen-metrics-urls'] ?? [];

@@ -1,10 +1,11 @@
 import { Duplex, type Readable } from 'node:stream';
 import { type CallOptions, Metadata as GrpcMetadata, type ServiceError } from '@grpc/grpc-js';
-import { must, realClock } from '@kubelab/component-base';
-import { Connection, REFUSED } from './connection.ts';
+import { isTuned, must, realClock } from '@kubelab/component-base';
+import { BATCHED_BYTES_MAX } from './batch-stream.ts';
+import { Connection } from './connection.ts';
 import type { ChannelOptions } from './grpc-js-client.ts';
 import type { ServiceDefinition } from './proto.ts';
-import { RpcError, StatusCode, UnsentError } from './status.ts';
+import { REFUSED, RpcError, StatusCode, UnsentError } from './status.ts';
 
 /** A call's custom headers. */
 export type Metadata = Readonly<Record<string, string>>;
@@ -65,6 +66,24 @@ export class Channel {
       if (error instanceof UnsentError && error.details === REFUSED && !this.#isClosed) return send();
       throw error;
     }
+  }
+
+  /** Like `unary`, for frequent calls with small responses. They share one stream if the server supports that, which costs much less CPU. */
+  async batched<Res>(
+    service: ServiceDefinition,
+    rpc: string,
+    request: object,
+    options: UnaryOptions & { readonly metadata: Metadata },
+  ): Promise<Res> {
+    const { metadata, timeoutMs, signal } = options;
+    const batches = isTuned && signal === undefined ? this.#connection?.batches() : undefined;
+    if (batches === undefined || timeoutMs === undefined) return this.unary(service, rpc, request, options);
+    const { path, requestSerialize, responseDeserialize } = must(service[rpc], rpc);
+    const message = requestSerialize(request);
+    const size = Object.values(metadata).reduce((bytes, value) => bytes + value.length, message.length);
+    if (size > BATCHED_BYTES_MAX) return this.unary(service, rpc, request, options);
+    const response = await batches.call({ path, message, metadata, timeoutMs: Math.ceil(timeoutMs) });
+    return responseDeserialize(response) as Res;
   }
 
   serverStream<Res>(

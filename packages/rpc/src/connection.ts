@@ -1,13 +1,12 @@
 import { type Call, type Client, connectivityState, type ServiceError } from '@grpc/grpc-js';
+import { BatchStream } from './batch-stream.ts';
 import { type ChannelOptions, grpcJsClient } from './grpc-js-client.ts';
-import { RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
+import { REFUSED, RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
 
 const CONNECT_TIMEOUT_MS = 20_000;
 /** The maximum time that calls wait for a server that was unreachable on the last attempt. The attempt continues without them. */
 const RETRY_WAIT_MS = 250;
 
-/** How grpc-js reports a call that came too late for a connection that the server is closing. */
-export const REFUSED = 'Stream refused by server';
 const CLOSED = 'Channel closed before call started';
 
 /**
@@ -25,6 +24,7 @@ export class Connection {
   readonly #waiting = new Set<Call>();
   readonly #rejected = new WeakMap<Call, string>();
   #hasConnected = false;
+  #batches: BatchStream | undefined;
 
   constructor(url: string, options: ChannelOptions, lastFailure: string | undefined) {
     this.client = grpcJsClient(url, options, this.#socket.signal);
@@ -36,6 +36,13 @@ export class Connection {
 
   get isReady(): boolean {
     return this.#hasConnected && !this.isOver;
+  }
+
+  /** The stream for small calls, if the server has confirmed it. The first use on an established connection asks the server for it. */
+  batches(): BatchStream | undefined {
+    if (!this.isReady) return undefined;
+    this.#batches ??= new BatchStream(this.client);
+    return this.#batches.isOpen ? this.#batches : undefined;
   }
 
   /** Must be called with each call that was started on `client`. */
@@ -70,6 +77,7 @@ export class Connection {
     this.isOver = true;
     this.#timers.forEach(clearTimeout);
     if (!this.#hasConnected) this.#rejectWaiting(this.failure ?? `No connection established: ${why}`);
+    this.#batches?.close();
     this.client.close();
     if (!this.#hasConnected) this.#socket.abort();
   }

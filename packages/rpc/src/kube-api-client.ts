@@ -34,7 +34,10 @@ export function kubeApiClient(url: string, options: ChannelOptions = {}): KubeAp
   return {
     url,
     call: (request, { authorization, timeoutMs } = {}) =>
-      channel.unary(service, 'Call', request, { metadata: metadataOf(authorization), timeoutMs }),
+      channel[request.verb === 'list' ? 'unary' : 'batched'](service, 'Call', request, {
+        metadata: metadataOf(authorization),
+        timeoutMs,
+      }),
     watch: ({ authorization } = {}) =>
       channel.bidi(service, 'Watch', { metadata: metadataOf(authorization) }),
     close: () => channel.close(),

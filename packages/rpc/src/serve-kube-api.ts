@@ -34,6 +34,7 @@ export function addKubeApiService(server: GrpcServer, handlers: KubeApiHandlers)
     },
   };
   server.addService(loadProto('kubelab-api').service(KUBE_API_SERVICE), services);
+  server.acceptBatches();
 }
 
 /**

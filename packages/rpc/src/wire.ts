@@ -127,7 +127,7 @@ export type Init<T> = T extends Uint8Array | bigint | number | string | boolean 
     : { readonly [K in keyof T]?: Init<T[K]> | undefined };
 
 /** Each gRPC message is preceded by a flag (1 byte) and its length (4 bytes). */
-const FRAME_PREFIX_BYTES = 5;
+export const FRAME_PREFIX_BYTES = 5;
 
 export function codecOf<T>(type: protobuf.Type): Codec<T> {
   const encodeFrom = (start: number, message: Init<T>): Buffer => {

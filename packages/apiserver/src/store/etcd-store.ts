@@ -32,6 +32,7 @@ export function createEtcdStore(options: EtcdStoreOptions): Store {
     endpoints: options.endpoints,
     clock: options.clock,
     log: options.log,
+    batchesWrites: true,
     ...(options.tls === undefined ? {} : { tls: options.tls }),
   });
   return new EtcdStore(client);

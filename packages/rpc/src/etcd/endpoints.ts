@@ -16,6 +16,8 @@ export interface EtcdClientOptions {
   readonly clock: Clock;
   /** Limit for one call including all its retries. */
   readonly requestTimeoutMs?: number;
+  /** Sends small writes on one stream if the server is etcd-lite. That stream keeps the process running until the client is closed. */
+  readonly batchesWrites?: boolean;
 }
 
 export interface CallOptions {
@@ -48,6 +50,7 @@ export class Endpoints {
   readonly #log: Logger;
   readonly #clock: Clock;
   readonly #requestTimeoutMs: number;
+  readonly #batchesWrites: boolean;
   #current = 0;
   #closed = false;
   readonly #suspectListeners = new Set<(channel: Channel) => void>();
@@ -60,6 +63,7 @@ export class Endpoints {
     this.#log = options.log;
     this.#clock = options.clock;
     this.#requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
+    this.#batchesWrites = options.batchesWrites === true;
   }
 
   get current(): Channel {
@@ -107,8 +111,9 @@ export class Endpoints {
     request: object,
     options: CallOptions = {},
   ): Promise<Res> {
+    const method = this.#batchesWrites && kind === 'write' ? 'batched' : 'unary';
     return this.#attempts(kind, options, (channel, timeoutMs, metadata) =>
-      channel.unary<Res>(etcdServices[service], rpc, request, {
+      channel[method]<Res>(etcdServices[service], rpc, request, {
         metadata,
         timeoutMs,
         signal: options.signal,

@@ -10,7 +10,7 @@ import { MessageReader, type MessageReceiver } from './message-reader.ts';
 import type { Method } from './methods.ts';
 
 /** The longest delay that Node's timers take. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
+export const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** One RPC on its HTTP/2 stream: the part that is common to all kinds of calls. */
 export abstract class Call<M extends Method> implements CallInfo, MessageReceiver {
@@ -156,7 +156,7 @@ export abstract class Call<M extends Method> implements CallInfo, MessageReceive
   }
 }
 
-function deadlineExceeded(): RpcError {
+export function deadlineExceeded(): RpcError {
   return new RpcError(StatusCode.DEADLINE_EXCEEDED, 'context deadline exceeded');
 }
 

@@ -2,6 +2,7 @@ import type { Server as HttpServer, IncomingMessage, RequestListener, ServerResp
 import http2 from 'node:http2';
 import type { Socket } from 'node:net';
 import { http, rejectMalformedRequest } from '@kubelab/component-base/http';
+import { batchService } from '../batch.ts';
 import type { ServiceHandlers } from '../handlers.ts';
 import type { ServiceDefinition } from '../proto.ts';
 import type { Upgrade } from '../message-stream/accept.ts';
@@ -10,6 +11,7 @@ import { Connection, type ConnectionOptions } from './connection.ts';
 import { Listener } from './listener.ts';
 import { Methods } from './methods.ts';
 import { Outbox } from './outbox.ts';
+import { type BatchesStream, serveBatches } from './serve-batches.ts';
 import { serveStream } from './serve-stream.ts';
 
 export interface ServerOptions {
@@ -106,6 +108,12 @@ export class GrpcServer {
 
   addService(definition: ServiceDefinition, handlers: ServiceHandlers): void {
     this.#methods.add(definition, handlers);
+  }
+
+  /** Lets clients send their unary calls on one stream, see `Channel.batched`. */
+  acceptBatches(): void {
+    const Calls = (stream: BatchesStream) => serveBatches(stream, this.#methods, () => this.#isStopped);
+    this.addService(batchService(), { bidi: { Calls } });
   }
 
   /** Resolves to the port; with port 0 the system chooses a free one. Plain text without `tls`. */

@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type TestContext, test } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
+import { Channel, type Metadata } from './channel.ts';
+import { GrpcServer } from './grpc-server/server.ts';
+import type { CallInfo } from './handlers.ts';
+import { type CallRequest, type CallResponse, KUBE_API_SERVICE } from './kube-api.ts';
+import { loadProto } from './proto.ts';
+import { isRpcError, RpcError, StatusCode, UnsentError } from './status.ts';
+
+const LONG_MS = 60_000;
+const service = loadProto('kubelab-api').service(KUBE_API_SERVICE);
+
+/** The server responds with the text that `handle` returns. Resolves once calls are batched, if the server accepts that. */
+async function connect(
+  t: TestContext,
+  handle: (path: string, call: CallInfo) => unknown,
+  acceptsBatches = true,
+) {
+  const server = new GrpcServer();
+  const Call = async ({ path }: CallRequest, info: CallInfo) => ({
+    body: Buffer.from(String(path === '' ? '' : await handle(path, info))),
+    // Only a call with its own HTTP/2 stream has this header.
+    code: info.header('grpc-timeout') === undefined ? 1 : 0,
+  });
+  server.addService(service, { unary: { Call } });
+  if (acceptsBatches) server.acceptBatches();
+  const channel = new Channel(`http://127.0.0.1:${await server.listen('127.0.0.1:0')}`);
+  t.after(() => (channel.close(), server.stop(0)));
+  const call = async (path: string, metadata: Metadata = {}, timeoutMs = LONG_MS) => {
+    const { code, body } = await channel.batched<CallResponse>(
+      service,
+      'Call',
+      { path },
+      { metadata, timeoutMs },
+    );
+    return { isBatched: code === 1, text: String(body) };
+  };
+  if (acceptsBatches) await eventually('calls are batched', async () => (await call('')).isBatched);
+  return { server, channel, call };
+}
+
+test('batched calls complete out of order, and each has its own metadata and status', async (t) => {
+  const slow = Promise.withResolvers<void>();
+  const { call } = await connect(t, async (path, info) => {
+    if (path === 'slow') await slow.promise;
+    if (path === 'denied') throw new RpcError(StatusCode.PERMISSION_DENIED, 'not you');
+    return `${info.path} ${info.header('token')} ${new Map(info.headers()).get('token')}`;
+  });
+  const first = call('slow', { token: 'a' });
+  const expected = (token?: string) => ({
+    isBatched: true,
+    text: `/${KUBE_API_SERVICE}/Call ${token} ${token}`,
+  });
+  assert.deepEqual(await call('quick', { token: 'b' }), expected('b'));
+  assert.deepEqual(await call('quick'), expected());
+  await assert.rejects(call('denied'), { code: StatusCode.PERMISSION_DENIED, details: 'not you' });
+  slow.resolve();
+  assert.deepEqual(await first, expected('a'));
+});
+
+test('a burst of calls stays below the message size limit, and a large call gets its own stream', async (t) => {
+  const { call } = await connect(t, (path) => path.length);
+  const sizes = [...Array.from({ length: 400 }, (_, i) => 15_000 + i), 100_000];
+  assert.deepEqual(
+    await Promise.all(sizes.map((size) => call('x'.repeat(size)))),
+    sizes.map((size) => ({ isBatched: size < 100_000, text: String(size) })),
+  );
+});
+
+test('a server without the Batch service gets each call once', async (t) => {
+  let count = 0;
+  const { call } = await connect(t, () => ++count, false);
+  for (let i = 1; i <= 5; i++) assert.deepEqual(await call('a'), { isBatched: false, text: String(i) });
+});
+
+test('a deadline ends only its own call, on both sides', async (t) => {
+  const aborted = Promise.withResolvers<unknown>();
+  const { call } = await connect(t, (_, { signal }) => {
+    aborted.resolve(once(signal, 'abort'));
+    return new Promise(() => undefined);
+  });
+  await assert.rejects(call('never', {}, 50), { code: StatusCode.DEADLINE_EXCEEDED });
+  await aborted.promise;
+  assert.equal((await call('')).isBatched, true);
+});
+
+test('a call whose connection breaks is not reported as unsent, and its handler is notified', async (t) => {
+  const aborted = Promise.withResolvers<unknown>();
+  const { server, call } = await connect(t, (_, { signal }) => {
+    aborted.resolve(once(signal, 'abort'));
+    return server.stop(0).then(() => new Promise(() => undefined));
+  });
+  await assert.rejects(call('a'), (error) => isRpcError(error) && !(error instanceof UnsentError));
+  await aborted.promise;
+});
+
+test('a stopping server completes running calls, rejects new ones as unsent, and does not wait for the stream', async (t) => {
+  const [begun, may] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+  const { server, call } = await connect(t, () => (begun.resolve(), may.promise));
+  const running = call('a');
+  await begun.promise;
+  const stopped = server.stop(10 * LONG_MS);
+  await assert.rejects(call(''), UnsentError);
+  may.resolve('late');
+  assert.equal((await running).text, 'late');
+  await stopped;
+});
+
+test('closing the channel lets running calls complete', async (t) => {
+  const { channel, call } = await connect(t, (path) => path);
+  const running = ['a', 'b', 'c'].map((path) => call(path));
+  channel.close();
+  assert.equal((await Promise.all(running)).map(({ text }) => text).join(''), 'abc');
+  await assert.rejects(call('d'), /the channel has been closed/);
+});

@@ -1,0 +1,77 @@
+import type { Client, ClientDuplexStream, StatusObject } from '@grpc/grpc-js';
+import { must } from '@kubelab/component-base';
+import { type BatchRequest, type BatchResponse, batchService } from './batch.ts';
+import { REFUSED, RpcError, StatusCode, UnsentError } from './status.ts';
+
+/** A larger request gets its own stream, so that it does not delay other calls, such as the renewal of a Lease. */
+export const BATCHED_BYTES_MAX = 16 * 1024;
+/** Keeps a message below the size limit of any server. */
+const CALLS_PER_MESSAGE_MAX = 24;
+
+/** Sends the small unary calls of one connection on one stream. */
+export class BatchStream {
+  /** True once the server has confirmed the stream, until either side ends it. */
+  isOpen = false;
+  readonly #stream: ClientDuplexStream<unknown, unknown>;
+  readonly #waiting = new Map<number, PromiseWithResolvers<Uint8Array>>();
+  readonly #unwritten: BatchRequest[] = [];
+  #isWriting = false;
+  #isClosed = false;
+  #lastId = 0;
+
+  constructor(client: Client) {
+    const { path, requestSerialize, responseDeserialize } = must(batchService()['Calls']);
+    this.#stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+    this.#stream.on('data', (response: BatchResponse) => this.#receive(response));
+    this.#stream.on('error', () => undefined);
+    this.#stream.on('status', ({ code, details }: StatusObject) => {
+      // Each read emits `data`.
+      while (this.#stream.read() !== null);
+      this.isOpen = false;
+      for (const { reject } of this.#waiting.values())
+        reject(new RpcError(code || StatusCode.UNAVAILABLE, details));
+    });
+  }
+
+  async call(request: Omit<BatchRequest, 'id'>): Promise<Uint8Array> {
+    const id = ++this.#lastId;
+    const response = Promise.withResolvers<Uint8Array>();
+    this.#waiting.set(id, response);
+    this.#unwritten.push({ id, ...request });
+    if (!this.#isWriting) this.#write();
+    const timer = setTimeout(() => {
+      const details = `Deadline exceeded after ${request.timeoutMs / 1000}s`;
+      response.reject(new RpcError(StatusCode.DEADLINE_EXCEEDED, details));
+    }, request.timeoutMs);
+    try {
+      return await response.promise;
+    } finally {
+      clearTimeout(timer);
+      this.#waiting.delete(id);
+      if (this.#isClosed) this.close();
+    }
+  }
+
+  /** Calls that have started still get their responses. */
+  close(): void {
+    this.isOpen = false;
+    this.#isClosed = true;
+    if (this.#waiting.size > 0) return;
+    // grpc-js leaves the stream of a call open if it is cancelled in the turn in which it started.
+    setImmediate(() => this.#stream.cancel());
+  }
+
+  /** grpc-js writes one message in each iteration of the event loop, so the calls that start in the meantime share the next one. */
+  readonly #write = (): void => {
+    this.#isWriting = this.#unwritten.length > 0;
+    if (this.#isWriting) setImmediate(this.#write);
+    while (this.#unwritten.length > 0)
+      this.#stream.write({ calls: this.#unwritten.splice(0, CALLS_PER_MESSAGE_MAX) });
+  };
+
+  #receive({ id, code, details, message }: BatchResponse): void {
+    if (id === 0) this.isOpen = !this.#isClosed;
+    else if (code === StatusCode.OK) this.#waiting.get(id)?.resolve(message);
+    else this.#waiting.get(id)?.reject(new (details === REFUSED ? UnsentError : RpcError)(code, details));
+  }
+}
