@@ -46,10 +46,12 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
   const servers = new Servers(config.servers, clock, deps.random);
   const transports = new Map<string, Promise<Transport>>();
   let closings = 0;
+  let runningCalls = 0;
   let hasEnded = false;
   const fieldManager = config.userAgent.split('/')[0]?.slice(0, FIELD_MANAGER_MAX);
   const spreading = new AbortController();
-  if (config.spreads === true && servers.count > 1) void keepSpread(servers, isReady, deps, spreading.signal);
+  if (config.spreads === true && servers.count > 1)
+    void keepSpread(servers, isReady, deps, spreading.signal, closeOthers);
 
   return {
     get: (type, ref, options = {}) =>
@@ -129,7 +131,10 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
         options.timeoutMs ?? CALL_TIMEOUT_MS,
       );
     const origin = verb === 'get' || verb === 'list' || UNTRACED.test(path) ? undefined : Origin.current();
-    const response = await (origin === undefined ? send() : origin.sign(path, send));
+    runningCalls++;
+    const response = await (origin === undefined ? send() : origin.sign(path, send)).finally(
+      () => runningCalls--,
+    );
     for (const warning of response.warnings) log.warn('api server warning', { path, warning });
     return (response.body.length === 0 ? undefined : JSON.parse(textOf(response.body))) as R;
   }
@@ -175,6 +180,13 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
       // The client stays with its current server, whatever the reason.
       return false;
     }
+  }
+
+  /** An unused connection takes memory on both sides. While a call is running, it may still need its connection. */
+  function closeOthers(kept: Server): void {
+    if (runningCalls > 0) return;
+    for (const [url, transport] of transports)
+      if (url !== kept.url && transports.delete(url)) void transport.then((open) => open.close());
   }
 
   function transportTo(server: Server): Promise<Transport> {

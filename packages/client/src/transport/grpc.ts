@@ -29,6 +29,7 @@ export function grpcTransport(server: string, config: ClientConfig): Transport {
     },
     async *watch(path, query, signal) {
       const authorization = await authorizationNow();
+      if (signal.aborted) return;
       if (stream === undefined || stream.isOver) stream = new WatchStream(client, authorization);
       yield* stream.watch(path, query, signal);
     },

@@ -8,13 +8,14 @@ const CHECK_MAX_MS = 30_000;
 /**
  * Spreads clients over the API servers. Every client starts with the first server, because a lab starts the others later. It then moves to
  * a randomly chosen one, and returns to that one after a failover. CLIENT-2: it only moves after a separate request has shown that the
- * server is ready, so no call waits for a server that is down.
+ * server is ready, so no call waits for a server that is down. `onPreferred` is called after each check that leaves the client there.
  */
 export async function keepSpread(
   servers: Servers,
   isReady: (server: Server) => Promise<boolean>,
   { clock, random }: Pick<RuntimeDeps, 'clock' | 'random'>,
   signal: AbortSignal,
+  onPreferred?: (server: Server) => void,
 ): Promise<void> {
   const preferred = servers.any();
   const backoff = new Backoff(CHECK_FIRST_MS, CHECK_MAX_MS, random);
@@ -23,5 +24,6 @@ export async function keepSpread(
     if (signal.aborted) return;
     if (servers.isCurrent(preferred)) backoff.reset();
     else if ((await isReady(preferred)) && !signal.aborted) servers.moveTo(preferred);
+    if (servers.isCurrent(preferred)) onPreferred?.(preferred);
   }
 }

@@ -39,7 +39,7 @@ function answerTo({ path, method }: Pick<Seen, 'path' | 'method'>): { code: numb
   return { code: 200, body: { metadata: { name: 'a', resourceVersion: '1' }, data: { x: 'ß' } } };
 }
 
-async function restWire(): Promise<Wire> {
+async function restWire(): Promise<Wire & { connectionCount(): Promise<number> }> {
   const seen: Seen[] = [];
   const watches = new Set<http.ServerResponse>();
   let hangs = false;
@@ -77,6 +77,7 @@ async function restWire(): Promise<Wire> {
     },
     endWatches: () => watches.forEach((watch) => watch.end()),
     watchCount: () => watches.size,
+    connectionCount: () => new Promise((resolve) => server.getConnections((_, count) => resolve(count))),
     hang: () => (hangs = true),
     async stop() {
       server.closeAllConnections();
@@ -330,3 +331,25 @@ for (const [name, open] of [
     });
   });
 }
+
+// Only over REST, because grpc-js takes up to ten seconds to close a connection.
+test('CLIENT-2 a client that has moved closes its old connection, but not during a call', async (t) => {
+  const [first, second] = [await restWire(), await restWire()];
+  const clock = new FakeClock();
+  const config = { servers: [first.url, second.url], userAgent: 'tester/1', spreads: true };
+  const pair = createClient(config, { clock, random: { ...realRandom, int: () => 1 }, log: silentLogger });
+  t.after(() => (pair.close(), Promise.all([first.stop(), second.stop()])));
+  const ref = { name: 'a', namespace: 'ns' };
+  await Promise.all([pair.get(ConfigMap, ref), pair.get(ConfigMap, ref)]);
+  first.hang();
+  const hanging = assert.rejects(
+    pair.update(ConfigMap, { metadata: ref } as ConfigMap, { timeoutMs: 500 }),
+    /timed out/,
+  );
+  await eventually('the client has moved', () => clock.advance(5000).then(() => second.seen.length > 0));
+  await hanging;
+  await eventually('the old connections are closed', async () => {
+    await clock.advance(5000);
+    return (await first.connectionCount()) === 0;
+  });
+});
