@@ -6,6 +6,8 @@ export interface CacheEvent {
   readonly revision: number;
   readonly entry: CacheEntry;
   readonly previous: CacheEntry | undefined;
+  /** The object's index values before and after the change. */
+  readonly topics?: readonly string[];
   /** Time of arrival in monotonic ms. */
   readonly atMs: number;
 }

@@ -54,6 +54,11 @@ test('an indexed watch gets the same events as one that checks every change', ()
         const matches = ({ labels }: CacheEntry) => labels['step'] === step;
         const open = (indexed: WatchFilter['indexed']) =>
           cache.watchFromNow(i, { keyPrefix: '', indexed, matches }, { wantsBookmarks: false });
+        const replay = (indexed: WatchFilter['indexed']) =>
+          eventsOf(
+            cache.watchFrom(0, { keyPrefix: '', indexed, matches }, { wantsBookmarks: false }) as Watcher,
+          );
+        assert.deepEqual(replay({ index: 'step', value: step }), replay(undefined));
         if (op === 'put') cache.put(key, i + 1, stored(step), 0);
         if (op === 'delete') cache.delete(key, i + 1, 0);
         if (op === 'open') pairs.push([open({ index: 'step', value: step }), open(undefined)]);

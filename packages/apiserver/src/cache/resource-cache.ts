@@ -156,7 +156,7 @@ export class ResourceCache {
     if (previous === undefined) this.#keys.add(key);
     this.#entries.set(key, entry);
     const topics = [...this.#removeFromIndexes(key), ...this.#addToIndexes(entry)];
-    this.#publish({ type: 'put', revision, entry, previous, atMs }, topics);
+    this.#publish({ type: 'put', revision, entry, previous, topics, atMs });
   }
 
   delete(key: string, revision: number, atMs: number): void {
@@ -166,7 +166,7 @@ export class ResourceCache {
     this.#entries.delete(key);
     this.#keys.delete(key);
     const entry = previous.atRevision(revision, 'DELETED');
-    this.#publish({ type: 'delete', revision, entry, previous, atMs }, this.#removeFromIndexes(key));
+    this.#publish({ type: 'delete', revision, entry, previous, topics: this.#removeFromIndexes(key), atMs });
   }
 
   /** Starts a watch for changes after `revision`; undefined if its history was dropped. */
@@ -178,7 +178,10 @@ export class ResourceCache {
     const missed = this.#history.since(revision);
     if (missed === undefined) return undefined;
     const watcher = this.#open({ filter, afterRevision: revision, initial: [], ...options });
-    for (const event of missed) watcher.offer(new Change(event));
+    // Matching an old version against the filter would parse it again.
+    const topic = filter.indexed && topicOf(filter.indexed.index, filter.indexed.value);
+    for (const event of missed)
+      if (topic === undefined || event.topics?.includes(topic) === true) watcher.offer(new Change(event));
     return watcher;
   }
 
@@ -222,12 +225,11 @@ export class ResourceCache {
     return watcher;
   }
 
-  /** `topics` are those of the object before and after the change. */
-  #publish(event: CacheEvent, topics: readonly string[]): void {
+  #publish(event: CacheEvent): void {
     this.#version++;
     this.#history.push(event);
     const change = new Change(event);
-    for (const topic of new Set(topics).add(EVERY_CHANGE))
+    for (const topic of new Set(event.topics).add(EVERY_CHANGE))
       for (const watcher of this.#watchersByTopic.get(topic) ?? []) watcher.offer(change);
     event.previous?.release();
     // Most objects are not read by the server itself before their next change.
