@@ -31,6 +31,7 @@ export {
   type Definition,
   definitionOf,
   hasDefinition,
+  copyJson,
   isObject,
   type Field,
   removeDefinition,

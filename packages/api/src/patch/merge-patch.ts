@@ -1,4 +1,4 @@
-import { isObject } from '../schema/index.ts';
+import { copyJson, isObject } from '../schema/index.ts';
 
 /** Applies an RFC 7386 patch to a copy of the object: objects are merged, null removes a field, everything else replaces the value. */
 export function mergePatch<T>(object: T, patch: unknown): T {
@@ -6,7 +6,7 @@ export function mergePatch<T>(object: T, patch: unknown): T {
 }
 
 function merge(target: unknown, patch: unknown): unknown {
-  if (!isObject(patch)) return structuredClone(patch);
+  if (!isObject(patch)) return copyJson(patch);
   const result = new Map(isObject(target) ? Object.entries(target) : []);
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) result.delete(key);

@@ -10,4 +10,4 @@ export {
   hasDefinition,
   removeDefinition,
 } from './table.ts';
-export { isObject } from './values.ts';
+export { copyJson, isObject } from './values.ts';

@@ -1,6 +1,7 @@
 import { errors, type KubeObject, semanticEqual } from '@kubelab/api';
 import {
   applyDefaults,
+  copyJson,
   isReadyToRemove,
   prepareForUpdate,
   sameButForTimes,
@@ -52,7 +53,7 @@ export async function replace(
     (allocate) =>
       registry.objects.updateFor(call, call.resource, keyOfCall(call), async (current) => {
         if (current === undefined) throw errors.notFound(call.resource, call.info.name);
-        const object = make(current.copy(), current);
+        const object = make(copyJson(current.object), current);
         const change = await decide(call, registry, {
           object,
           current,
@@ -106,7 +107,7 @@ async function decide(
         });
   const attributes = attributesOf(call, 'UPDATE', object, old);
   await registry.admission.admit(attributes);
-  prepareForUpdate(resource, object, current.copy(), call.subresource?.name);
+  prepareForUpdate(resource, object, copyJson(old), call.subresource?.name);
   if (call.subresource === undefined)
     stampTaints(resource, object, rfc3339(registry.objects.clock.now()), old);
   registry.gated.dropDisabled(resource, object, old);

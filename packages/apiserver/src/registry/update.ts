@@ -1,5 +1,5 @@
 import { errors, type KubeObject } from '@kubelab/api';
-import { allowsCreateOnUpdate, applyPatch, invalidPatch } from '@kubelab/api/server';
+import { allowsCreateOnUpdate, applyPatch, copyJson, invalidPatch } from '@kubelab/api/server';
 import type { Outcome } from '../core/messages.ts';
 import { applyObject } from './apply.ts';
 import { checkUnknown, isDryRun, objectOfBody, patchOfBody, withMetadata } from './body.ts';
@@ -22,7 +22,7 @@ export async function updateObject(call: Call, registry: Registry): Promise<Outc
     return { kind: 'entry', code: 201, entry };
   }
   return replace(call, registry, (old) => {
-    const object = structuredClone(body);
+    const object = copyJson(body);
     settleVersion(call, object, old);
     return object;
   });
