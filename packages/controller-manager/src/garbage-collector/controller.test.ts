@@ -5,11 +5,12 @@ import {
   CustomResourceDefinition,
   errors,
   type OwnerReference,
+  Pod,
   ServiceAccount,
 } from '@kubelab/api';
 import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import fc from 'fast-check';
-import { type Harness, startHarness } from '../testing/harness.ts';
+import { type Harness, podSpec, startHarness } from '../testing/harness.ts';
 import { garbageCollector } from './controller.ts';
 
 fc.configureGlobal({ seed: 1 });
@@ -120,6 +121,35 @@ test('K3 an object with one live owner stays, and its references to deleted owne
   assert.deepEqual(
     owners?.map(({ name }) => name),
     ['b'],
+  );
+});
+
+test('K3 cached dependents are deleted without a read, unless they have changed', async (t) => {
+  const harness = await start({ a: [], b: [] });
+  const { client, pass } = harness;
+  t.after(harness.stop);
+  const seedPod = (name: string) =>
+    client.seed(Pod, {
+      metadata: { name, namespace: 'default', ownerReferences: [ref('a')] },
+      spec: podSpec,
+    });
+  seedPod('first');
+  await remove(harness, 'a');
+  client.clearActions();
+  client.intercept(({ verb, name }) => {
+    if (verb === 'delete' && name === 'adopted')
+      client.mutate(Pod, 'default/adopted', ({ metadata }) => (metadata.ownerReferences = [ref('b')]));
+    return undefined;
+  });
+  for (const name of ['plain', 'adopted']) seedPod(name);
+  await pass(500);
+  assert.deepEqual(
+    client.objects(Pod).map(({ metadata }) => metadata.name),
+    ['adopted'],
+  );
+  assert.deepEqual(
+    client.actions.filter(({ name }) => name === 'plain').map(({ verb }) => verb),
+    ['delete'],
   );
 });
 

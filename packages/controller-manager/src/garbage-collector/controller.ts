@@ -1,6 +1,6 @@
 /**
  * Garbage collector — deletes objects whose owners are gone, and carries out foreground and orphaning deletions.
- * Reads: the metadata of everything that can be deleted (own graph), the object and its owners (live, before any write).
+ * Reads: the metadata of everything that can be deleted (own graph), the object and its owners (live, or as a write's precondition).
  * Writes: deletions, ownerReferences, the finalizers `foregroundDeletion` and `orphan`.
  * Invariants
  *   GC-1  the dependents of a uid are exactly the nodes that name it as an owner
@@ -9,6 +9,7 @@
  *         looked up counts as a live owner
  */
 import {
+  ignoring,
   isStatus,
   type KubeObject,
   type OwnerReference,
@@ -126,6 +127,7 @@ export function garbageCollector(
   }
 
   async function collect(node: GraphNode): Promise<void> {
+    if (await deleteCached(node)) return;
     const live = await getLive(node);
     if (live === undefined || live.metadata.deletionTimestamp !== undefined) return;
     const verdicts = new Map<string, OwnerVerdict>();
@@ -138,6 +140,17 @@ export function garbageCollector(
       foreground: finalizers.includes(FOREGROUND),
     });
     await carryOut(node.type, live, plan, verdicts);
+  }
+
+  /** Saves a read in the common case that all owners are known to be gone. The deletion fails if the cached object is outdated (K3). */
+  async function deleteCached(node: GraphNode): Promise<boolean> {
+    const cached = monitors.cached(node);
+    if (cached?.metadata.uid !== node.uid || cached.metadata.deletionTimestamp !== undefined) return false;
+    const { ownerReferences: owners = [], finalizers = [], namespace } = cached.metadata;
+    if (owners.length === 0 || finalizers.length > 0) return false;
+    if (!owners.every((owner) => absent.has(owner, namespace))) return false;
+    const deletion = deleteSeen(client, node.type, cached, { propagationPolicy: 'Background' });
+    return (await deletion.catch(ignoring('Conflict'))) === true;
   }
 
   async function carryOut(

@@ -6,6 +6,7 @@ import {
   Endpoints,
   EndpointSlice,
   Job,
+  keyOf,
   type KubeObject,
   Lease,
   Namespace,
@@ -21,7 +22,8 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, Reflector, type ReflectorStore } from '@kubelab/client';
 import type { ServedType } from '../shared/discovery.ts';
-import { nodeOf, type OwnerGraph } from './graph.ts';
+import type { Cached } from '../shared/objects.ts';
+import { type GraphNode, nodeOf, type OwnerGraph } from './graph.ts';
 
 /** Resources that other controllers cache anyway, so that their objects can be taken from there. */
 const SHARED: readonly ResourceType[] = [
@@ -108,6 +110,12 @@ export class Monitors {
       if (next === undefined) for (const uid of graph.uidsOf(type)) look(graph.forget(uid));
     }
     for (const [id, type] of wanted) if (!this.#running.has(id)) this.#running.set(id, this.#start(type));
+  }
+
+  /** The whole object, if other controllers cache its resource. */
+  cached({ type, namespace, name }: GraphNode): Cached<KubeObject> | undefined {
+    if (!SHARED.includes(type)) return undefined;
+    return this.#deps.informers.of(type).get(keyOf(namespace, name));
   }
 
   hasSynced(): boolean {
