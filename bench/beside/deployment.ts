@@ -1,38 +1,63 @@
-import type { Plane } from './plane.ts';
+import type { KubeList, KubeObject } from '@kubelab/api';
 import { TEMPLATE } from '../support/pod-template.ts';
+import type { Plane } from './plane.ts';
 import { cpuMs, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
 
-/** Runs all controllers and no scheduler. To exclude their startup, they first create the pod of another Deployment. */
+const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
+
+/** Runs all controllers and no scheduler. To exclude their startup, they first create and collect the pod of another Deployment. */
 export const deployment: Trial = {
   figures: {
     deployment: { what: "time until a Deployment's last pod is created", unit: 's', atMost: 0.8 },
     'deployment-controllers': { what: 'controllers, per Deployment pod', unit: 'ms' },
     'deployment-servers': { what: 'API server and etcd, per Deployment pod', unit: 'ms' },
+    collection: { what: "time until a deleted Deployment's last pod is gone", unit: 's', atMost: 0.9 },
+    'collection-controllers': { what: 'controllers, per collected pod', unit: 'ms' },
+    'collection-servers': { what: 'API server and etcd, per collected pod', unit: 'ms' },
   },
 
   async run(plane, { pods }) {
     plane.add('controller-manager');
-    const made = (count: number) => plane.wire.untilObjects(`${PODS}?watch=1`, count);
-    await createDeployment(plane, 'first', 1);
-    await made(1);
-    const controllersMs = await settledCpuMs(plane, ['controller-manager']);
-    const serversMs = await settledCpuMs(plane, SERVERS);
-    const startMs = performance.now();
-    await Promise.all([made(1 + pods), createDeployment(plane, 'bench', pods)]);
+    await createPods(plane, 'first', 1);
+    await collectPods(plane, 'first', 1);
     return {
-      deployment: (performance.now() - startMs) / 1000,
-      'deployment-servers': ((await settledCpuMs(plane, SERVERS)) - serversMs) / pods,
-      'deployment-controllers': ((await cpuMs(plane, ['controller-manager'])) - controllersMs) / pods,
+      ...(await measure(plane, 'deployment', pods, () => createPods(plane, 'bench', pods))),
+      ...(await measure(plane, 'collection', pods, () => collectPods(plane, 'bench', pods))),
     };
   },
 };
 
-function createDeployment({ wire }: Plane, name: string, replicas: number): Promise<unknown> {
+async function measure(plane: Plane, row: string, pods: number, work: () => Promise<unknown>) {
+  const controllersMs = await settledCpuMs(plane, ['controller-manager']);
+  const serversMs = await settledCpuMs(plane, SERVERS);
+  const startMs = performance.now();
+  await work();
+  return {
+    [row]: (performance.now() - startMs) / 1000,
+    [`${row}-servers`]: ((await settledCpuMs(plane, SERVERS)) - serversMs) / pods,
+    [`${row}-controllers`]: ((await cpuMs(plane, ['controller-manager'])) - controllersMs) / pods,
+  };
+}
+
+function createPods({ wire }: Plane, name: string, replicas: number): Promise<unknown> {
   const labels = { app: name };
-  return wire.send('POST', '/apis/apps/v1/namespaces/default/deployments', {
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    metadata: { name },
-    spec: { replicas, selector: { matchLabels: labels }, template: { ...TEMPLATE, metadata: { labels } } },
-  });
+  return Promise.all([
+    wire.untilObjects(`${PODS}?watch=1`, replicas),
+    wire.send('POST', DEPLOYMENTS, {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name },
+      spec: { replicas, selector: { matchLabels: labels }, template: { ...TEMPLATE, metadata: { labels } } },
+    }),
+  ]);
+}
+
+async function collectPods({ wire }: Plane, name: string, count: number): Promise<unknown> {
+  const list = JSON.parse(
+    String(Buffer.concat(await wire.send('GET', `${PODS}?limit=1`))),
+  ) as KubeList<KubeObject>;
+  return Promise.all([
+    wire.untilObjects(`${PODS}?watch=1`, count, list.metadata.resourceVersion),
+    wire.send('DELETE', `${DEPLOYMENTS}/${name}`),
+  ]);
 }

@@ -57,10 +57,13 @@ export class Wire {
     );
   }
 
-  /** Resolves when a watch has delivered `count` objects. Upstream's server closes a watch during a burst of events, so this resumes it. */
-  async untilObjects(path: string, count: number): Promise<void> {
+  /**
+   * Resolves when a watch has delivered `count` objects, or with `deletedAfter`, the deletions of `count` objects after that
+   * resourceVersion. Upstream's server closes a watch during a burst of events, so this resumes it.
+   */
+  async untilObjects(path: string, count: number, deletedAfter?: string): Promise<void> {
     const seen = new Set<string>();
-    for (let resumed = ''; ; ) {
+    for (let resumed = deletedAfter === undefined ? '' : `&resourceVersion=${deletedAfter}`; ; ) {
       const stream = await openWatch(this.#session(1), path + resumed, 'json');
       const lines = createInterface({ input: stream });
       stream.once('close', () => lines.close());
@@ -68,6 +71,7 @@ export class Wire {
         const { type, object } = JSON.parse(line) as { type: string; object: KubeObject };
         if (type === 'ERROR') throw new Error(`watch ${path}: ${line}`);
         resumed = `&resourceVersion=${object.metadata.resourceVersion}`;
+        if (deletedAfter !== undefined && type !== 'DELETED') continue;
         if (seen.add(object.metadata.uid).size === count) return stream.close(constants.NGHTTP2_CANCEL);
       }
       if (!stream.readableEnded)
