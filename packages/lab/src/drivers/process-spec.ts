@@ -26,13 +26,20 @@ export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
     };
   const files = { logFile: folder.log(member.name), cutFile: folder.cutFile(member.name) };
   const { process } = member;
-  const isLarge = membersOf(plan, 'node').length > SMALL_NODES_MAX && GROW_WITH_NODES.includes(member.kind);
+  const isLarge = membersOf(plan, 'node').length > SMALL_NODES_MAX;
   if (process === undefined)
     return {
-      ...kubelabCommand(words, isLarge ? 'large-control-plane' : undefined),
+      ...kubelabCommand(
+        words,
+        isLarge && GROW_WITH_NODES.includes(member.kind) ? 'large-control-plane' : undefined,
+      ),
       env: { KUBELAB_CUT_FILE: files.cutFile },
       logFile: files.logFile,
     };
   const shared = { process, words, ...files };
-  return { ...kubelabCommand(['shared-process', `--name=${process}`]), logFile: folder.log(process), shared };
+  const command = kubelabCommand(
+    ['shared-process', `--name=${process}`],
+    isLarge ? 'large-shared-process' : undefined,
+  );
+  return { ...command, logFile: folder.log(process), shared };
 }
