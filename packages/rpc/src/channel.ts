@@ -68,7 +68,7 @@ export class Channel {
     }
   }
 
-  /** Like `unary`, for frequent calls with small responses. They share one stream if the server supports that, which costs much less CPU. */
+  /** Like `unary`, for frequent calls with small responses. They share one stream if the server supports that, which saves CPU. */
   async batched<Res>(
     service: ServiceDefinition,
     rpc: string,
