@@ -1,6 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ComponentContext, type ComponentOptions, isTuned, UsageError } from '@kubelab/component-base';
+import {
+  type ComponentContext,
+  type ComponentOptions,
+  isTuned,
+  keepHeapSmall,
+  UsageError,
+} from '@kubelab/component-base';
 import { withoutOtherReleasesGates } from '@kubelab/component-base/feature-gates';
 import { splitList } from '@kubelab/component-base/ip';
 import type { ClientTls } from '@kubelab/rpc';
@@ -13,7 +19,6 @@ import { upgradeHandler } from './http/upgrade.ts';
 import { OTHER_FLAGS } from './other-flags.ts';
 import { ApiServer } from './server.ts';
 import { createEtcdStore } from './store/etcd-store.ts';
-import { keepHeapSmall } from './tuning/small-heap.ts';
 
 export const apiserver: ComponentOptions<typeof FLAGS> = {
   name: 'apiserver',

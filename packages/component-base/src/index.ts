@@ -34,5 +34,5 @@ export {
 } from './adaptive-wait.ts';
 export { quietWorkers, stepBack } from './priorities.ts';
 export { Traffic } from './traffic.ts';
-export { isTuned } from './tuning.ts';
+export { isTuned, keepHeapSmall } from './tuning.ts';
 export { KUBERNETES_VERSION } from './version.ts';

@@ -14,3 +14,13 @@ export const isTuned = process.env['KUBELAB_TUNING'] !== 'off';
 export function freeCompilationsEarly(): void {
   setFlagsFromString('--no-maglev-destroy-on-background');
 }
+
+/**
+ * Reduces memory use by making V8 collect the old generation when it has grown by a third, instead of up to fourfold. This suits components
+ * with small heaps. Call it after startup, because changing the flag invalidates the cache of compiled code.
+ */
+export function keepHeapSmall(): void {
+  const flag = '--heap-growing-percent=';
+  // A large lab starts its control plane with a larger value.
+  if (!process.execArgv.some((word) => word.startsWith(flag))) setFlagsFromString(`${flag}33`);
+}

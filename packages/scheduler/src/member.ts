@@ -8,7 +8,13 @@ import {
   serveSecurely,
   whileLeading,
 } from '@kubelab/client';
-import { type ComponentContext, type ComponentOptions, metricsText } from '@kubelab/component-base';
+import {
+  type ComponentContext,
+  type ComponentOptions,
+  isTuned,
+  keepHeapSmall,
+  metricsText,
+} from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { readConfiguration, type SchedulerConfiguration } from './configuration.ts';
 import { answerQuestions } from './decisions/answer.ts';
@@ -76,6 +82,7 @@ async function start(context: Context): Promise<void> {
   informers.start(signal);
   await informers.waitForSync(signal);
   isSynced = true;
+  if (isTuned && context.hasOwnProcess) keepHeapSmall();
   log.info('caches synced', { profiles: profiles.map(({ schedulerName }) => schedulerName) });
 
   // 5. The leader schedules, and answers questions about its decisions. Losing the lease is fatal.
