@@ -21,6 +21,8 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
   start({ flags, clock, log, fatal, onStop }) {
     if (process.send === undefined && flags.members === undefined)
       throw new UsageError("only a lab's supervisor can start this process");
+    // TLS and gRPC keep a few tiny buffers for each node, and each of them keeps its whole pool in memory. The default is 64 KiB.
+    Buffer.poolSize = 4 * 1024;
     const host = new MemberHost(clock);
     host.takeOverProcess(fatal);
     if (flags.members !== undefined) {
