@@ -1,12 +1,16 @@
 /** The list of the built-in kinds. `index.ts` does not compile if one is missing, or has the wrong rules. */
-export { mutatingPolicyRules as MutatingAdmissionPolicy } from './admissionregistration/mutating-admission-policy.ts';
-export { mutatingWebhookRules as MutatingWebhookConfiguration } from './admissionregistration/mutating-webhook-configuration.ts';
+export {
+  mutatingPolicyRules as MutatingAdmissionPolicy,
+  validatingPolicyRules as ValidatingAdmissionPolicy,
+} from './admissionregistration/policies.ts';
 export {
   policyBindingRules as MutatingAdmissionPolicyBinding,
   policyBindingRules as ValidatingAdmissionPolicyBinding,
 } from './admissionregistration/policy-binding.ts';
-export { validatingPolicyRules as ValidatingAdmissionPolicy } from './admissionregistration/validating-admission-policy.ts';
-export { validatingWebhookRules as ValidatingWebhookConfiguration } from './admissionregistration/validating-webhook-configuration.ts';
+export {
+  mutatingWebhookRules as MutatingWebhookConfiguration,
+  validatingWebhookRules as ValidatingWebhookConfiguration,
+} from './admissionregistration/webhooks.ts';
 export { customResourceDefinitionRules as CustomResourceDefinition } from './apiextensions/custom-resource-definition.ts';
 export { apiServiceRules as APIService } from './apiregistration/api-service.ts';
 export { controllerRevisionRules as ControllerRevision } from './apps/controller-revision.ts';
@@ -50,9 +54,11 @@ export { networkPolicyRules as NetworkPolicy } from './networking/network-policy
 export { serviceCidrRules as ServiceCIDR } from './networking/service-cidr.ts';
 export { runtimeClassRules as RuntimeClass } from './node/runtime-class.ts';
 export { podDisruptionBudgetRules as PodDisruptionBudget } from './policy/pod-disruption-budget.ts';
-export { clusterRoleBindingRules as ClusterRoleBinding } from './rbac/cluster-role-binding.ts';
 export { clusterRoleRules as ClusterRole } from './rbac/cluster-role.ts';
-export { roleBindingRules as RoleBinding } from './rbac/role-binding.ts';
+export {
+  clusterRoleBindingRules as ClusterRoleBinding,
+  roleBindingRules as RoleBinding,
+} from './rbac/role-binding.ts';
 export { roleRules as Role } from './rbac/role.ts';
 export { deviceClassRules as DeviceClass } from './resource/device-class.ts';
 export { deviceTaintRuleRules as DeviceTaintRule } from './resource/device-taint-rule.ts';

@@ -1,16 +1,38 @@
-import type { MutatingAdmissionPolicy, ValidatingAdmissionPolicy } from '../../generated/types.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import type { MutatingAdmissionPolicy, ParamKind, ValidatingAdmissionPolicy } from '../../generated/types.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
+import { UNSET, withNameAndAge } from '../shared/table.ts';
 
 /**
  * Rules shared by mutating and validating policies. The API server validates them in `admission/policies/configuration.ts`, as that needs
  * CEL.
  */
-export const policyRules: KindRules<MutatingAdmissionPolicy | ValidatingAdmissionPolicy> = {
+const policyRules: KindRules<MutatingAdmissionPolicy | ValidatingAdmissionPolicy> = {
   acceptsAnyFinalizer: true,
   allowsUnconditionalUpdate: false,
   applyDefaults: defaultPolicy,
   desiredState: ({ spec }) => spec,
 };
+
+export const mutatingPolicyRules: KindRules<MutatingAdmissionPolicy> = {
+  ...policyRules,
+  printer: withNameAndAge(['Name', 'Mutations:integer', 'ParamKind', 'Age'], ({ spec }) => [
+    (spec?.mutations ?? []).length,
+    kindText(spec?.paramKind),
+  ]),
+};
+
+export const validatingPolicyRules: KindRules<ValidatingAdmissionPolicy> = {
+  ...policyRules,
+  statusIgnores: CLIENT_METADATA,
+  printer: withNameAndAge(['Name', 'Validations:integer', 'ParamKind', 'Age'], ({ spec }) => [
+    (spec?.validations ?? []).length,
+    kindText(spec?.paramKind),
+  ]),
+};
+
+function kindText(kind: ParamKind | undefined): string {
+  return kind === undefined ? UNSET : `${kind.apiVersion}/${kind.kind}`;
+}
 
 function defaultPolicy(policy: MutatingAdmissionPolicy | ValidatingAdmissionPolicy): void {
   policy.spec ??= {};

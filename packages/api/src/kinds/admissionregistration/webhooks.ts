@@ -9,7 +9,7 @@ import { withNameAndAge } from '../shared/table.ts';
 
 const HTTPS_PORT = 443;
 
-export function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): void {
+function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): void {
   webhook.failurePolicy ??= 'Fail';
   webhook.matchPolicy ??= 'Equivalent';
   webhook.namespaceSelector ??= {};
@@ -23,9 +23,24 @@ export function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): vo
  * Rules shared by mutating and validating webhook configurations. The API server validates them in `admission/webhooks/validate.ts`, as
  * that needs CEL.
  */
-export const webhookRules: KindRules<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
+const webhookRules: KindRules<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
   acceptsAnyFinalizer: true,
   allowsUnconditionalUpdate: false,
   desiredState: ({ webhooks }) => webhooks,
   printer: withNameAndAge(['Name', 'Webhooks:integer', 'Age'], ({ webhooks }) => [(webhooks ?? []).length]),
+};
+
+export const mutatingWebhookRules: KindRules<MutatingWebhookConfiguration> = {
+  ...webhookRules,
+  applyDefaults: ({ webhooks }) => {
+    for (const webhook of webhooks ?? []) {
+      defaultWebhook(webhook);
+      webhook.reinvocationPolicy ??= 'Never';
+    }
+  },
+};
+
+export const validatingWebhookRules: KindRules<ValidatingWebhookConfiguration> = {
+  ...webhookRules,
+  applyDefaults: ({ webhooks = [] }) => webhooks.forEach(defaultWebhook),
 };

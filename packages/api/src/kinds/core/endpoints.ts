@@ -1,16 +1,14 @@
 import { required, validateEach, withPaths } from '../../field-errors.ts';
 import type { EndpointAddress, Endpoints } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { dns1123LabelErrors } from '../../names.ts';
 import { ipAddress, ipWarnings, reachableIp } from '../shared/addresses.ts';
 import {
-  because,
   dnsLabel,
   dnsSubdomain,
   type Errors,
   oneOf,
-  portNumber,
   PROTOCOLS,
+  portNumber,
   qualifiedName,
 } from '../shared/checks.ts';
 import { NONE, shortened, withNameAndAge } from '../shared/table.ts';
@@ -41,21 +39,19 @@ function* validateEndpoints({ subsets }: Endpoints): Errors {
     }
     yield* validateEach(addresses, `${at}.addresses`, validateAddress);
     yield* validateEach(notReadyAddresses, `${at}.notReadyAddresses`, validateAddress);
-    for (const [i, port] of ports.entries()) {
-      if (port.name) yield* dnsLabel(`${at}.ports[${i}].name`, port.name);
-      else if (ports.length > 1) yield required(`${at}.ports[${i}].name`);
-      yield* portNumber(`${at}.ports[${i}].port`, port.port);
-      yield* oneOf(`${at}.ports[${i}].protocol`, port.protocol, PROTOCOLS);
-      if (port.appProtocol !== undefined)
-        yield* qualifiedName(`${at}.ports[${i}].appProtocol`, port.appProtocol);
+    for (const [port, field] of withPaths(ports, `${at}.ports`)) {
+      if (port.name) yield* dnsLabel(`${field}.name`, port.name);
+      else if (ports.length > 1) yield required(`${field}.name`);
+      yield* portNumber(`${field}.port`, port.port);
+      yield* oneOf(`${field}.protocol`, port.protocol, PROTOCOLS);
+      if (port.appProtocol !== undefined) yield* qualifiedName(`${field}.appProtocol`, port.appProtocol);
     }
   }
 }
 
 function* validateAddress(address: EndpointAddress, path: string): Errors {
   yield* ipAddress(`${path}.ip`, address.ip);
-  if (address.hostname)
-    yield* because(`${path}.hostname`, address.hostname, dns1123LabelErrors(address.hostname));
+  if (address.hostname) yield* dnsLabel(`${path}.hostname`, address.hostname);
   if (address.nodeName !== undefined) yield* dnsSubdomain(`${path}.nodeName`, address.nodeName);
   yield* reachableIp(`${path}.ip`, address.ip);
 }

@@ -47,7 +47,7 @@ function isEmpty(map: Record<string, string> | undefined): boolean {
 
 function* validateReplicationController({ spec }: ReplicationController): Errors {
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
-  if (Object.keys(spec.selector ?? {}).length === 0) yield required('spec.selector');
+  if (isEmpty(spec.selector)) yield required('spec.selector');
   yield* nonNegative('spec.replicas', spec.replicas);
   const selector = { matchLabels: spec.selector };
   yield* validateLongRunningTemplate(

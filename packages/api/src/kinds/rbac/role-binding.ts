@@ -2,8 +2,8 @@ import { invalid, notSupported, required } from '../../field-errors.ts';
 import type { ClusterRoleBinding, RoleBinding, Subject } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { dns1123SubdomainErrors, pathSegmentErrors } from '../../names.ts';
-import { because, type Errors } from '../shared/checks.ts';
+import { pathSegmentErrors } from '../../names.ts';
+import { because, dnsSubdomain, type Errors } from '../shared/checks.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -24,6 +24,12 @@ export const roleBindingRules: KindRules<RoleBinding> = {
   ),
 };
 
+/** A ClusterRoleBinding is validated like a RoleBinding, but it has no namespace and so cannot refer to a Role. */
+export const clusterRoleBindingRules: KindRules<ClusterRoleBinding> = {
+  ...roleBindingRules,
+  validate: (binding, old) => validateRoleAndSubjects(binding, ['ClusterRole'], old),
+};
+
 function defaultRoleBinding(binding: RoleBinding | ClusterRoleBinding): void {
   if (binding.roleRef !== undefined) binding.roleRef.apiGroup ||= RBAC_GROUP;
   for (const subject of binding.subjects ?? []) {
@@ -31,7 +37,7 @@ function defaultRoleBinding(binding: RoleBinding | ClusterRoleBinding): void {
   }
 }
 
-export function* validateRoleAndSubjects(
+function* validateRoleAndSubjects(
   binding: RoleBinding | ClusterRoleBinding,
   kinds: readonly string[],
   old: RoleBinding | ClusterRoleBinding | undefined,
@@ -54,7 +60,7 @@ function* validateSubject(subject: Subject, isNamespaced: boolean, path: string)
   if (!subject.name) yield required(`${path}.name`);
   switch (subject.kind) {
     case 'ServiceAccount':
-      if (subject.name) yield* because(`${path}.name`, subject.name, dns1123SubdomainErrors(subject.name));
+      if (subject.name) yield* dnsSubdomain(`${path}.name`, subject.name);
       if (subject.apiGroup) yield notSupported(`${path}.apiGroup`, subject.apiGroup, ['']);
       if (!isNamespaced && !subject.namespace) yield required(`${path}.namespace`);
       return;

@@ -1,8 +1,7 @@
 /** Validates lists of conditions of the common type (`metav1.Condition`). */
-import { invalid, notSupported, required, unique, withPaths } from '../../field-errors.ts';
+import { invalid, required, unique, withPaths } from '../../field-errors.ts';
 import type { Condition } from '../../generated/types.ts';
-import { qualifiedNameErrors } from '../../names.ts';
-import { atLeastZero, atMostBytes, because, type Errors, qualifiedName } from './checks.ts';
+import { atLeastZero, atMostBytes, type Errors, oneOf, optionalOneOf, qualifiedName } from './checks.ts';
 
 const STATUSES = ['False', 'True', 'Unknown'];
 const REASON_BYTES_MAX = 1024;
@@ -17,15 +16,10 @@ export function* validateConditions(conditions: readonly Condition[] | undefined
   const types = new Set<string>();
   for (const [condition, at] of withPaths(conditions, path)) {
     yield* unique(`${at}.type`, condition.type, types);
-    yield* validateCondition(condition, at);
+    yield* qualifiedName(`${at}.type`, condition.type);
+    yield* optionalOneOf(`${at}.status`, condition.status ?? '', STATUSES);
+    yield* validateDetails(condition, at);
   }
-}
-
-function* validateCondition(condition: Condition, path: string): Errors {
-  const { type, status } = condition;
-  yield* qualifiedName(`${path}.type`, type);
-  if (!STATUSES.includes(status)) yield notSupported(`${path}.status`, status ?? '', STATUSES);
-  yield* validateDetails(condition, path);
 }
 
 function* validateDetails(condition: Condition, path: string): Errors {
@@ -45,15 +39,9 @@ export function* validateMetaConditions(conditions: readonly Condition[], field:
   const types = new Set<string>();
   for (const [condition, at] of withPaths(conditions, field)) {
     yield* unique(at, condition.type, types);
-    yield* validateMetaCondition(condition, at);
+    if (!condition.type) yield required(`${at}.type`, 'is required');
+    else yield* qualifiedName(`${at}.type`, condition.type);
+    yield* oneOf(`${at}.status`, condition.status, STATUSES);
+    yield* validateDetails(condition, at);
   }
-}
-
-function* validateMetaCondition(condition: Condition, at: string): Errors {
-  const { type, status } = condition;
-  if (!type) yield required(`${at}.type`, 'is required');
-  else yield* because(`${at}.type`, type, qualifiedNameErrors(type));
-  if (!status) yield required(`${at}.status`);
-  else if (!STATUSES.includes(status)) yield notSupported(`${at}.status`, status, STATUSES);
-  yield* validateDetails(condition, at);
 }

@@ -5,8 +5,8 @@
 import { isIP } from 'node:net';
 import { invalid, notSupported, required, tooLong } from '../../field-errors.ts';
 import type { PersistentVolumeSpec, Volume } from '../../generated/types.ts';
-import { dns1123LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
-import { because, dnsLabel, dnsSubdomain, type Errors, requiredAs } from './checks.ts';
+import { dns1123SubdomainErrors } from '../../names.ts';
+import { because, dnsLabel, dnsSubdomain, type Errors, optionalOneOf, requiredAs } from './checks.ts';
 import { noBacksteps } from './pod-template/file-paths.ts';
 
 type AnySource = Volume | PersistentVolumeSpec;
@@ -63,7 +63,7 @@ export const COMMON_SOURCES = {
 
 type Fields<Name extends string> = Readonly<Partial<Record<Name, unknown>>>;
 
-function needs<Name extends string>(
+export function needs<Name extends string>(
   ...fields: readonly Name[]
 ): (source: Fields<Name>, path: string) => Errors {
   return function* (source, path) {
@@ -183,8 +183,7 @@ function* validateAzureDisk(source: Source<'azureDisk'>, path: string): Errors {
   const { diskName, diskURI, cachingMode, kind } = source;
   if (!diskName) yield required(`${path}.diskName`);
   if (!diskURI) yield required(`${path}.diskURI`);
-  if (cachingMode !== undefined && !CACHING_MODES.includes(cachingMode))
-    yield notSupported(`${path}.cachingMode`, cachingMode, CACHING_MODES);
+  yield* optionalOneOf(`${path}.cachingMode`, cachingMode, CACHING_MODES);
   if (kind === undefined) return;
   if (!DISK_KINDS.includes(kind)) yield notSupported(`${path}.kind`, kind, DISK_KINDS);
   const [start, example] =
@@ -225,7 +224,7 @@ function* validateGlusterfs(source: Source<'glusterfs'>, path: string): Errors {
   const at = `${path}.endpointsNamespace`;
   if (namespace === '')
     yield invalid(at, namespace, 'if the endpointnamespace is set, it must be a valid namespace name');
-  else yield* because(at, namespace, dns1123LabelErrors(namespace));
+  else yield* dnsLabel(at, namespace);
 }
 
 const REGISTRY = 'must be a host:port pair or multiple pairs separated by commas';

@@ -1,14 +1,6 @@
 /** Validates CertificateSigningRequests, their approval, and the issued certificate (`pkg/apis/certificates/validation`). */
 import { attempt, errorMessage } from '@kubelab/component-base';
-import {
-  duplicate,
-  forbidden,
-  invalid,
-  notSupported,
-  required,
-  unique,
-  withPaths,
-} from '../../../field-errors.ts';
+import { duplicate, forbidden, invalid, required, unique, withPaths } from '../../../field-errors.ts';
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
@@ -18,6 +10,7 @@ import { certificateRequestOfPem } from '../../../x509/certificate-request.ts';
 import { certificateOfDer } from '../../../x509/certificate.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
 import type { Errors } from '../../shared/checks.ts';
+import { oneOf, optionalOneOf } from '../../shared/checks.ts';
 import { validateSignerName } from '../../shared/signer-names.ts';
 
 const EXPIRATION_SECONDS_MIN = 600;
@@ -70,12 +63,9 @@ function* validateSpec(spec: CertificateSigningRequest['spec']): Errors {
   if (problem !== undefined) yield invalid('spec.request', spec.request, problem);
   const usages = spec.usages ?? [];
   if (usages.length === 0) yield required('spec.usages');
-  for (const [index, usage] of usages.entries())
-    if (!USAGES.includes(usage)) yield notSupported(`spec.usages[${index}]`, usage, USAGES);
+  for (const [usage, at] of withPaths(usages, 'spec.usages')) yield* optionalOneOf(at, usage, USAGES);
   const seen = new Set<string>();
-  for (const [index, usage] of usages.entries()) {
-    yield* unique(`spec.usages[${index}]`, usage, seen);
-  }
+  for (const [usage, at] of withPaths(usages, 'spec.usages')) yield* unique(at, usage, seen);
   if (spec.signerName === LEGACY_SIGNER) {
     const why = 'the legacy signerName is not allowed via this API version';
     yield invalid('spec.signerName', spec.signerName, why);
@@ -112,9 +102,7 @@ function* validateConditions(csr: CertificateSigningRequest, old: CertificateSig
   const seen = new Set<string>();
   for (const [{ type, status }, at] of withPaths(conditions, field)) {
     if (!type && !typesBefore.has('')) yield required(`${at}.type`);
-    const statuses = ONLY_TRUE.includes(type) ? ['True'] : STATUSES;
-    if (!status) yield required(`${at}.status`);
-    else if (!statuses.includes(status)) yield notSupported(`${at}.status`, status, statuses);
+    yield* oneOf(`${at}.status`, status, ONLY_TRUE.includes(type) ? ['True'] : STATUSES);
     const isReversed = DECISIONS.includes(type) && DECISIONS.some((one) => one !== type && seen.has(one));
     if (isReversed && !wasDecidedTwice)
       yield invalid(field, type, 'Approved and Denied conditions are mutually exclusive');

@@ -161,13 +161,10 @@ function timeProblems(
     const why = `leaf certificate lifetime must be <= spec.maxExpirationSeconds (${secondsMax})`;
     return [invalid(CHAIN, lifetime, why)];
   }
+  const wrongRefresh = (why: string) => [invalid('status.beginRefreshAt', beginRefreshAt, why)];
   if (refreshMs < beginMs + 10 * MINUTE_MS)
-    return [
-      invalid('status.beginRefreshAt', beginRefreshAt, 'must be at least 10 minutes after status.notBefore'),
-    ];
+    return wrongRefresh('must be at least 10 minutes after status.notBefore');
   if (refreshMs > endMs - 10 * MINUTE_MS)
-    return [
-      invalid('status.beginRefreshAt', beginRefreshAt, 'must be at least 10 minutes before status.notAfter'),
-    ];
+    return wrongRefresh('must be at least 10 minutes before status.notAfter');
   return [];
 }

@@ -21,7 +21,10 @@ export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors 
     yield* validatePodAnnotations(pod.metadata.annotations, pod.spec, 'metadata.annotations');
   // Most updates only change the metadata, and the stored spec was validated when it was written.
   const isSpecSame = old !== undefined && semanticEqual(pod.spec, old.spec);
-  if (!isSpecSame) yield* validateWholeSpec(pod);
+  if (!isSpecSame) {
+    yield* validatePodSpec(pod.spec, 'spec', { isPod: true, podName: pod.metadata.name });
+    if (!pod.spec.serviceAccountName) yield* validateNoTokenWithoutAccount(pod.spec);
+  }
   if (old === undefined) {
     if ((pod.spec.ephemeralContainers ?? []).length > 0) {
       yield forbidden('spec.ephemeralContainers', 'cannot be set on create');
@@ -32,11 +35,6 @@ export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors 
   } else if (subresource === 'ephemeralcontainers') yield* validateEphemeralUpdate(pod, old);
   else if (subresource === 'resize') yield* validateResize(pod, old);
   else if (!isSpecSame) yield* validatePodUpdate(pod, old);
-}
-
-function* validateWholeSpec({ metadata, spec }: Pod): Errors {
-  yield* validatePodSpec(spec, 'spec', { isPod: true, podName: metadata.name });
-  if (!spec.serviceAccountName) yield* validateNoTokenWithoutAccount(spec);
 }
 
 function* validateNoTokenWithoutAccount(spec: PodSpec): Errors {

@@ -7,7 +7,7 @@ import { balancerAddresses } from '../../shared/load-balancer.ts';
 import { joined, labelsText, NONE, type TablePrinter, withNameAndAge } from '../../shared/table.ts';
 import { serviceFields } from './fields.ts';
 import { serviceQuota } from './quota.ts';
-import { isExternallyAccessible, prepareService, prepareServiceUpdate } from './strategy.ts';
+import { isExternallyAccessible, needsClusterIP, prepareService, prepareServiceUpdate } from './strategy.ts';
 import { TOPOLOGY_HINTS, validateService, validateServiceStatus } from './validation.ts';
 
 const CLIENT_IP_SECONDS = 10_800;
@@ -51,8 +51,7 @@ function defaultService(service: Service): void {
     port.protocol ||= 'TCP';
     port.targetPort ||= port.port;
   }
-  const hasInside = ['ClusterIP', 'NodePort', 'LoadBalancer'].includes(spec.type);
-  if (hasInside) spec.internalTrafficPolicy ??= 'Cluster';
+  if (needsClusterIP(spec)) spec.internalTrafficPolicy ??= 'Cluster';
   if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
   if (isExternallyAccessible(spec)) spec.externalTrafficPolicy ||= 'Cluster';
   if (spec.type === 'LoadBalancer') {

@@ -6,8 +6,8 @@ import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { keepNodePorts } from './ports.ts';
 
-export function prepareService(service: Service): void {
-  normalizeClusterIPs(service.spec, undefined);
+export function prepareService({ spec }: Service): void {
+  if (spec.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP];
 }
 
 export function prepareServiceUpdate(service: Service, old: Service): void {
@@ -18,12 +18,7 @@ export function prepareServiceUpdate(service: Service, old: Service): void {
 }
 
 /** `clusterIP` equals `clusterIPs[0]`, so a change of one of them applies to both. */
-function normalizeClusterIPs(spec: ServiceSpec, old: ServiceSpec | undefined): void {
-  const hasList = (spec.clusterIPs ?? []).length > 0;
-  if (old === undefined) {
-    if (spec.clusterIP && !hasList) spec.clusterIPs = [spec.clusterIP];
-    return;
-  }
+function normalizeClusterIPs(spec: ServiceSpec, old: ServiceSpec): void {
   const isCleared = old.clusterIP && !spec.clusterIP;
   const isChanged = spec.clusterIP !== old.clusterIP;
   const isListSame = semanticEqual(spec.clusterIPs, old.clusterIPs);

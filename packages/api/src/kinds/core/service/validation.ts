@@ -1,12 +1,4 @@
-import {
-  duplicate,
-  forbidden,
-  invalid,
-  notSupported,
-  required,
-  validateEach,
-  withPaths,
-} from '../../../field-errors.ts';
+import { duplicate, forbidden, invalid, required, validateEach, withPaths } from '../../../field-errors.ts';
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import { addressFamily, cidr, ipAddress, reachableIp } from '../../shared/addresses.ts';
 import {
@@ -253,7 +245,7 @@ export function* validateServiceStatus({ spec, status }: Service, old: Service):
     if (ipMode === undefined) {
       if (ip) yield required(`${at}.ipMode`, 'must be specified when `ip` is set');
     } else if (!ip) yield forbidden(`${at}.ipMode`, 'may not be specified when `ip` is not set');
-    else if (!IP_MODES.includes(ipMode)) yield notSupported(`${at}.ipMode`, ipMode, IP_MODES);
+    else yield* optionalOneOf(`${at}.ipMode`, ipMode, IP_MODES);
     yield* validateHostname(hostname, `${at}.hostname`);
   }
 }

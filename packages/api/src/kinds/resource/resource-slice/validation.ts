@@ -14,7 +14,6 @@ import type {
   CounterSet,
   Device,
   DeviceAttribute,
-  DeviceCapacity,
   DeviceCounterConsumption,
   Quantity,
   ResourcePool,
@@ -175,8 +174,10 @@ function* validateDevice(device: Device, path: string): Errors {
   }
   for (const [name, offer] of Object.entries(capacity)) {
     yield* check.attributeName(name, `${path}.capacity`);
-    const at = check.entryPath(`${path}.capacity`, name);
-    yield* validateCapacity(offer, at, device.allowMultipleAllocations === true);
+    const at = `${check.entryPath(`${path}.capacity`, name)}.requestPolicy`;
+    if (offer.requestPolicy === undefined) continue;
+    if (device.allowMultipleAllocations === true) yield* validatePolicy(offer.requestPolicy, at, offer.value);
+    else yield forbidden(at, 'allowMultipleAllocations must be true');
   }
   yield* check.list(device.taints, `${path}.taints`, TAINTS_MAX, check.validateDeviceTaint);
   yield* check.set(device.consumesCounters, `${path}.consumesCounters`, CONSUMED_SETS_MAX, {
@@ -209,21 +210,13 @@ function* validateAttribute(attribute: DeviceAttribute, path: string): Errors {
     yield invalid(path, fields.length === 0 ? '' : attribute, 'exactly one value must be specified');
 }
 
-function* attributeText(text: string, path: string): Errors {
-  yield* atMostBytes(path, text, VALUE_BYTES_MAX);
+function attributeText(text: string, path: string): Errors {
+  return atMostBytes(path, text, VALUE_BYTES_MAX);
 }
 
 function* attributeVersion(text: string, path: string): Errors {
   if (!SEMVER.test(text)) yield invalid(path, text, 'must be a string compatible with semver.org spec 2.0.0');
   yield* attributeText(text, path);
-}
-
-function* validateCapacity(offer: DeviceCapacity, path: string, isShared: boolean): Errors {
-  const { requestPolicy: policy, value } = offer;
-  if (policy === undefined) return;
-  const at = `${path}.requestPolicy`;
-  if (!isShared) yield forbidden(at, 'allowMultipleAllocations must be true');
-  else yield* validatePolicy(policy, at, value);
 }
 
 function* validatePolicy(policy: CapacityRequestPolicy, path: string, total: Quantity): Errors {

@@ -1,5 +1,5 @@
 /** Validates the restart policies of single containers, with rules by exit code, and the policy for resizing. */
-import { invalid, notSupported, required, tooMany, unique, withPaths } from '../../../field-errors.ts';
+import { invalid, required, unique, withPaths } from '../../../field-errors.ts';
 import type { Container } from '../../../generated/types.ts';
 import { atMostItems, type Errors, oneOf, optionalOneOf } from '../checks.ts';
 
@@ -17,15 +17,13 @@ export function* validateContainerRestartPolicy(container: Container, path: stri
   const rulesPath = `${path}.restartPolicyRules`;
   yield* atMostItems(rulesPath, rules, RULES_MAX);
   for (const [{ action, exitCodes }, at] of withPaths(rules, rulesPath)) {
-    if (!ACTIONS.includes(action)) yield notSupported(`${at}.action`, action ?? '', ACTIONS);
+    yield* optionalOneOf(`${at}.action`, action ?? '', ACTIONS);
     if (exitCodes === undefined) {
       yield required(`${at}.exitCodes`, 'must be specified');
       continue;
     }
-    if (exitCodes.operator !== 'In' && exitCodes.operator !== 'NotIn')
-      yield notSupported(`${at}.exitCodes.operator`, exitCodes.operator ?? '', ['In', 'NotIn']);
-    const count = (exitCodes.values ?? []).length;
-    if (count > EXIT_CODES_MAX) yield tooMany(`${at}.exitCodes.values`, count, EXIT_CODES_MAX);
+    yield* optionalOneOf(`${at}.exitCodes.operator`, exitCodes.operator ?? '', ['In', 'NotIn']);
+    yield* atMostItems(`${at}.exitCodes.values`, exitCodes.values ?? [], EXIT_CODES_MAX);
   }
 }
 

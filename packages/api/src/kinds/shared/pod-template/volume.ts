@@ -19,7 +19,7 @@ import { compareQuantities, isQuantity } from '../../../quantity.ts';
 import { dnsLabel, type Errors, NONE, oneOf, requiredAs, tokenSeconds } from '../checks.ts';
 import { validateClaimSpec } from '../claim-spec.ts';
 import { validateAnnotations, validateLabels } from '../labels.ts';
-import { COMMON_SOURCES, type SourceRules, validateSourceOf } from '../volume-sources.ts';
+import { COMMON_SOURCES, needs, type SourceRules, validateSourceOf } from '../volume-sources.ts';
 import { FILE_FIELDS, validateFieldRef, validateResourceRef } from './env.ts';
 import { descendingPath, unreservedPath } from './file-paths.ts';
 import { validatePodCertificateSource, validateTrustBundleSource } from './projected-certificates.ts';
@@ -39,7 +39,7 @@ const SOURCES: SourceRules<Volume> = {
   iscsi: COMMON_SOURCES.iscsi,
   glusterfs: COMMON_SOURCES.glusterfs,
   flocker: COMMON_SOURCES.flocker,
-  persistentVolumeClaim: validateClaim,
+  persistentVolumeClaim: needs('claimName'),
   rbd: COMMON_SOURCES.rbd,
   cinder: COMMON_SOURCES.cinder,
   cephfs: COMMON_SOURCES.cephfs,
@@ -135,10 +135,6 @@ function* validateConfigMap({ name, defaultMode, items }: Source<'configMap'>, p
   if (!name) yield required(`${path}.name`);
   yield* validateMode(defaultMode, `${path}.defaultMode`);
   yield* validateEach(items, `${path}.items`, validateItem);
-}
-
-function* validateClaim({ claimName }: Source<'persistentVolumeClaim'>, path: string): Errors {
-  if (!claimName) yield required(`${path}.claimName`);
 }
 
 function* validateDownward({ defaultMode, items }: Source<'downwardAPI'>, path: string): Errors {

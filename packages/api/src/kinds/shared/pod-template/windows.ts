@@ -1,8 +1,7 @@
 /** Validates the options that containers only have on Windows. */
 import { invalid } from '../../../field-errors.ts';
 import type { PodSpec, WindowsSecurityContextOptions } from '../../../generated/types.ts';
-import { dns1123SubdomainErrors } from '../../../names.ts';
-import { because, type Errors } from '../checks.ts';
+import { dnsSubdomain, type Errors } from '../checks.ts';
 import { type AnyContainer, containersOf, someContainer } from './annotations.ts';
 
 const CREDENTIALS_KIB_MAX = 64;
@@ -18,8 +17,7 @@ export function* validateWindowsOptions(
 ): Errors {
   if (options === undefined) return;
   const { gmsaCredentialSpecName: name, gmsaCredentialSpec: credentials, runAsUserName: user } = options;
-  if (name !== undefined)
-    yield* because(`${path}.gmsaCredentialSpecName`, name, dns1123SubdomainErrors(name));
+  if (name !== undefined) yield* dnsSubdomain(`${path}.gmsaCredentialSpecName`, name);
   const at = `${path}.gmsaCredentialSpec`;
   if (credentials === '') yield invalid(at, credentials, 'gmsaCredentialSpec cannot be an empty string');
   if ((credentials ?? '').length > CREDENTIALS_KIB_MAX * 1024)
