@@ -35,15 +35,11 @@ export function approvingController(
       const request = requests.get(name);
       if (request === undefined || request.status?.certificate || isDecided(request)) return done;
       const { signerName } = request.spec;
-      const why =
-        signerName === KUBELET_CLIENT
-          ? await reasonForClient(request)
-          : signerName === KUBELET_SERVING && approvesServing
-            ? reasonForServing(request)
-            : undefined;
+      const isServing = signerName === KUBELET_SERVING && approvesServing;
+      let why = isServing ? reasonForServing(request) : undefined;
+      if (signerName === KUBELET_CLIENT) why = await reasonForClient(request);
       // The request of a node that has just joined may arrive before its addresses have reached all caches.
-      if (why === undefined && signerName === KUBELET_SERVING && approvesServing && isNew(request))
-        return { requeueAfterMs: 1000 };
+      if (why === undefined && isServing && isNew(request)) return { requeueAfterMs: 1000 };
       if (why === undefined) return done;
       const condition = { type: 'Approved', reason: 'AutoApproved', message: why };
       const approved = withCondition(request, condition, rfc3339(clock.now()));

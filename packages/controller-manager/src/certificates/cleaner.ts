@@ -5,6 +5,7 @@
 import { CertificateSigningRequest } from '@kubelab/api';
 import { certificateOfDer, pemBlocks } from '@kubelab/api/x509';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
+import { attempt } from '@kubelab/component-base';
 import { type Cached, timeMs } from '../shared/objects.ts';
 import { enqueueSelf } from '../shared/watching.ts';
 import { deleteSeen } from '../shared/writes.ts';
@@ -47,12 +48,7 @@ function endOf(request: Cached<CertificateSigningRequest>): number {
 
 function certificateEnd(base64: string): number {
   const [first] = pemBlocks(Buffer.from(base64, 'base64').toString('latin1'));
-  try {
-    return first === undefined
-      ? Number.POSITIVE_INFINITY
-      : certificateOfDer(first.bytes).validToDate.getTime();
-  } catch {
-    // A third-party signer may have stored invalid data here.
-    return Number.POSITIVE_INFINITY;
-  }
+  // A third-party signer may have stored invalid data here.
+  const certificate = first && attempt(() => certificateOfDer(first.bytes));
+  return certificate?.validToDate.getTime() ?? Number.POSITIVE_INFINITY;
 }

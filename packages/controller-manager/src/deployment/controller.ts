@@ -23,16 +23,16 @@ import {
 import type { ControllerDeps, ControllerSpec, ObjectKey, ReconcileContext, Result } from '@kubelab/client';
 import { done } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
-import { carryOutClaim, planClaim } from '../shared/claim.ts';
+import { claimer } from '../shared/claim.ts';
 import { copyOf } from '../shared/objects.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
-import { enqueueSelf, indexOrphans, onOwned, orphansOf } from '../shared/watching.ts';
+import { enqueueSelf, onOwned } from '../shared/watching.ts';
 import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
 import { REVISION, type CachedSet, type SetDraft } from './draft.ts';
 import { isRolling, type CachedDeployment } from './limits.ts';
 import { type DeploymentPlan, planDeployment } from './plan.ts';
 import { hasTemplate } from './revision.ts';
-import { condition, reasons, withCondition } from './status.ts';
+import { progressing, reasons, withCondition } from './status.ts';
 
 const WORKERS = 5;
 
@@ -40,7 +40,7 @@ export function deploymentController({ client, informers, events, clock }: Contr
   const deployments = informers.of(Deployment);
   const sets = informers.of(ReplicaSet);
   const pods = informers.of(Pod);
-  indexOrphans(sets);
+  const claimSets = claimer({ client, informers }, Deployment, ReplicaSet);
 
   return {
     name: 'deployment',
@@ -66,12 +66,17 @@ export function deploymentController({ client, informers, events, clock }: Contr
   async function reconcile(key: ObjectKey, { log }: ReconcileContext): Promise<Result> {
     const deployment = deployments.get(key);
     if (deployment === undefined) return done;
-    if (matcherOf(deployment).isEmpty) {
+    const matcher = matcherOf(deployment);
+    if (matcher.isEmpty) {
       const why = 'This deployment is selecting all pods. A non-empty selector is required.';
       events.event(deployment, 'Warning', 'SelectingAll', why);
       return done;
     }
-    const view = { deployment, sets: await claimSets(deployment), podsOf };
+    const view = {
+      deployment,
+      sets: await claimSets(deployment, (set) => matcher.matches(set.metadata.labels)),
+      podsOf,
+    };
     const plan = planDeployment(view, clock.now());
     if (plan.create !== undefined || plan.updates.length > 0) {
       log.info('plan', { create: plan.create?.metadata.name, update: plan.updates.map(sizeChange) });
@@ -91,16 +96,6 @@ export function deploymentController({ client, informers, events, clock }: Contr
 
   function podsOf(set: CachedSet) {
     return pods.ownedBy(set.metadata.uid);
-  }
-
-  async function claimSets(deployment: CachedDeployment): Promise<CachedSet[]> {
-    const matcher = matcherOf(deployment);
-    const candidates = [
-      ...sets.ownedBy(deployment.metadata.uid),
-      ...orphansOf(sets, deployment.metadata.namespace),
-    ];
-    const claim = planClaim(deployment, candidates, (set) => matcher.matches(set.metadata.labels));
-    return carryOutClaim(client, deployment, Deployment, ReplicaSet, claim);
   }
 
   async function createSet(
@@ -124,8 +119,8 @@ export function deploymentController({ client, informers, events, clock }: Contr
       if (isNamespaceTerminating(error)) return;
       const message = `Failed to create new replica set "${name}": ${errorMessage(error)}`;
       events.event(deployment, 'Warning', reasons.createFailed, message);
-      const failed = condition('Progressing', 'False', reasons.createFailed, message);
-      const conditions = [...withCondition(plan.status.conditions ?? [], failed, clock.now())];
+      const failed = progressing('False', reasons.createFailed, message);
+      const conditions = withCondition(plan.status.conditions ?? [], failed, clock.now());
       await client.updateStatus(Deployment, { ...deployment, status: { ...plan.status, conditions } });
       throw error;
     }

@@ -20,10 +20,10 @@ import { findNewSet, newReplicaSet, setsToForget, syncRevision } from './revisio
 import { newSetReplicas, planRolling } from './rolling.ts';
 import { isScalingEvent, planScaling } from './scaling.ts';
 import {
-  condition,
   countStatus,
   isComplete,
   msUntilStuck,
+  progressing,
   reasons,
   withCondition,
   withPause,
@@ -127,21 +127,11 @@ function hasRunningPods(sets: readonly CachedSet[], podsOf: DeploymentView['pods
 function noteFound(status: DeploymentStatus, set: CachedSet, nowMs: number): DeploymentStatus {
   const conditions = status.conditions ?? [];
   if (conditions.some(({ type }) => type === 'Progressing')) return status;
-  const found = condition(
-    'Progressing',
-    'True',
-    reasons.newSetFound,
-    `Found new replica set "${set.metadata.name}"`,
-  );
-  return { ...status, conditions: [...withCondition(conditions, found, nowMs)] };
+  const found = progressing('True', reasons.newSetFound, `Found new replica set "${set.metadata.name}"`);
+  return { ...status, conditions: withCondition(conditions, found, nowMs) };
 }
 
 function noteCreated(status: DeploymentStatus, name: string, nowMs: number): DeploymentStatus {
-  const created = condition(
-    'Progressing',
-    'True',
-    reasons.newSetCreated,
-    `Created new replica set "${name}"`,
-  );
-  return { ...status, conditions: [...withCondition(status.conditions ?? [], created, nowMs)] };
+  const created = progressing('True', reasons.newSetCreated, `Created new replica set "${name}"`);
+  return { ...status, conditions: withCondition(status.conditions ?? [], created, nowMs) };
 }

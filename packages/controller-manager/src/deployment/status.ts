@@ -28,18 +28,13 @@ export function countStatus(
   const wantedTotal = sum(sets, (set) => set.spec.replicas ?? 1);
   const old = (deployment.status?.conditions ?? []).map((condition) => ({ ...condition }));
   const enough = available >= wantedReplicas(deployment) - rolloutLimits(deployment).maxUnavailable;
-  const conditions = withCondition(
-    old,
-    enough
-      ? condition('Available', 'True', 'MinimumReplicasAvailable', 'Deployment has minimum availability.')
-      : condition(
-          'Available',
-          'False',
-          'MinimumReplicasUnavailable',
-          'Deployment does not have minimum availability.',
-        ),
-    nowMs,
-  );
+  const availability = enough
+    ? { status: 'True', reason: 'MinimumReplicasAvailable', message: 'Deployment has minimum availability.' }
+    : {
+        status: 'False',
+        reason: 'MinimumReplicasUnavailable',
+        message: 'Deployment does not have minimum availability.',
+      };
   return {
     observedGeneration: deployment.metadata.generation ?? 0,
     ...withoutZeros({
@@ -53,17 +48,12 @@ export function countStatus(
     ...(deployment.status?.collisionCount === undefined
       ? {}
       : { collisionCount: deployment.status.collisionCount }),
-    conditions: [...conditions],
+    conditions: withCondition(old, { type: 'Available', ...availability }, nowMs),
   };
 }
 
-export function condition(
-  type: string,
-  status: 'True' | 'False' | 'Unknown',
-  reason: string,
-  message: string,
-) {
-  return { type, status, reason, message };
+export function progressing(status: 'True' | 'False' | 'Unknown', reason: string, message: string) {
+  return { type: 'Progressing', status, reason, message };
 }
 
 /** Sets a condition. With the same status and reason it stays unchanged, and with the same status it keeps its transition time. */
@@ -71,11 +61,10 @@ export function withCondition(
   conditions: Conditions,
   next: Pick<DeploymentCondition, 'type' | 'status' | 'reason' | 'message'>,
   nowMs: number,
-  options: { readonly evenIfSame?: boolean } = {},
-): Conditions {
+  { evenIfSame = false } = {},
+): DeploymentCondition[] {
   const old = getCondition(conditions, next.type);
-  if (old?.status === next.status && old.reason === next.reason && options.evenIfSame !== true)
-    return conditions;
+  if (old?.status === next.status && old.reason === next.reason && !evenIfSame) return [...conditions];
   const nowText = rfc3339(nowMs);
   const lastTransitionTime = transitionTime(old, next.status, nowText);
   const others = conditions.filter(({ type }) => type !== next.type);
@@ -121,23 +110,13 @@ export function withProgress(
     conditions = conditions.filter(({ type }) => type !== 'Progressing');
   } else if (!wasComplete) {
     if (isComplete(deployment, status)) {
-      const done = condition(
-        'Progressing',
-        'True',
-        reasons.available,
-        `${about} has successfully progressed.`,
-      );
+      const done = progressing('True', reasons.available, `${about} has successfully progressed.`);
       conditions = withCondition(conditions, done, nowMs);
     } else if (isProgressing(deployment, status)) {
-      const going = condition('Progressing', 'True', reasons.updated, `${about} is progressing.`);
+      const going = progressing('True', reasons.updated, `${about} is progressing.`);
       conditions = withCondition(conditions, going, nowMs, { evenIfSame: true });
     } else if (isTimedOut(deployment, current, nowMs)) {
-      const stuck = condition(
-        'Progressing',
-        'False',
-        reasons.timedOut,
-        `${about} has timed out progressing.`,
-      );
+      const stuck = progressing('False', reasons.timedOut, `${about} has timed out progressing.`);
       conditions = withCondition(conditions, stuck, nowMs);
     }
   }
@@ -155,7 +134,7 @@ function withReplicaFailure(
     .find((found) => found !== undefined);
   if (failure === undefined) return conditions.filter(({ type }) => type !== 'ReplicaFailure');
   const { status, reason, message } = failure;
-  return [...withCondition(conditions, { type: 'ReplicaFailure', status, reason, message }, nowMs)];
+  return withCondition(conditions, { type: 'ReplicaFailure', status, reason, message }, nowMs);
 }
 
 function isTimedOut(
@@ -188,11 +167,11 @@ export function withPause(deployment: CachedDeployment, conditions: Conditions, 
   if (progressDeadlineMs(deployment) === undefined || current?.reason === reasons.timedOut) return conditions;
   const isPaused = deployment.spec.paused === true;
   if (isPaused && current?.reason !== reasons.paused) {
-    const paused = condition('Progressing', 'Unknown', reasons.paused, 'Deployment is paused');
+    const paused = progressing('Unknown', reasons.paused, 'Deployment is paused');
     return withCondition(conditions, paused, nowMs);
   }
   if (!isPaused && current?.reason === reasons.paused) {
-    const resumed = condition('Progressing', 'Unknown', reasons.resumed, 'Deployment is resumed');
+    const resumed = progressing('Unknown', reasons.resumed, 'Deployment is resumed');
     return withCondition(conditions, resumed, nowMs);
   }
   return conditions;

@@ -21,13 +21,13 @@ import { printSelector } from '../shared/print-selector.ts';
 import { restAfter } from '../shared/rest.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
 import { budgetStatus, failedStatus, type CachedBudget } from './plan.ts';
-import { OwnerScales } from './owner-scales.ts';
+import { ownerScales } from './owner-scales.ts';
 
 export function disruptionController(deps: ControllerDeps): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const budgets = informers.of(PodDisruptionBudget);
   const pods = informers.of(Pod);
-  const scales = new OwnerScales(deps);
+  const scaleOf = ownerScales(deps);
 
   return {
     name: 'disruption',
@@ -80,7 +80,7 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
     try {
       const wanted = new Map<string, number>();
       for (const pod of owners.values()) {
-        const { uid, replicas } = await scales.of(pod);
+        const { uid, replicas } = await scaleOf(pod);
         wanted.set(uid, replicas);
       }
       return { expectedCount: [...wanted.values()].reduce((total, replicas) => total + replicas, 0) };

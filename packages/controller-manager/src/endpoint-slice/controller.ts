@@ -150,11 +150,25 @@ export function endpointSliceController({ client, informers, events }: Controlle
         ports,
         endpoints,
       });
+    const create = ({ name, addressType, ports, endpoints }: SlicePlan['create'][number]) =>
+      client.create(EndpointSlice, {
+        metadata: {
+          name,
+          generateName: `${service.metadata.name}-`,
+          namespace: service.metadata.namespace,
+          labels,
+          annotations,
+          ownerReferences: [newControllerRef(service, Service)],
+        },
+        addressType,
+        ports: [...ports],
+        endpoints: [...endpoints],
+      });
     try {
       await allOrThrow([
         ...plan.update.map(({ slice, ...content }) => write(slice, content)),
         ...relabel.map((slice) => write(slice, slice)),
-        ...plan.create.map((slice) => create(service, { labels, annotations }, slice)),
+        ...plan.create.map(create),
       ]);
       await allOrThrow(plan.remove.map((slice) => deleteSeen(client, EndpointSlice, slice)));
     } catch (error) {
@@ -165,28 +179,6 @@ export function endpointSliceController({ client, informers, events }: Controlle
       events.event(service, 'Warning', 'FailedToUpdateEndpointSlices', message);
       throw error;
     }
-  }
-
-  async function create(
-    service: CachedService,
-    marks: Pick<CachedSlice['metadata'], 'labels' | 'annotations'>,
-    { name, addressType, ports, endpoints }: SlicePlan['create'][number],
-  ): Promise<void> {
-    const { namespace } = service.metadata;
-    const ownerReferences = [newControllerRef(service, Service)];
-    const metadata = {
-      name,
-      generateName: `${service.metadata.name}-`,
-      namespace,
-      ...marks,
-      ownerReferences,
-    };
-    await client.create(EndpointSlice, {
-      metadata,
-      addressType,
-      ports: [...ports],
-      endpoints: [...endpoints],
-    });
   }
 }
 

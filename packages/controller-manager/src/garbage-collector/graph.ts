@@ -63,7 +63,7 @@ export class OwnerGraph {
     if (old !== undefined && isSame(old, node)) return [];
     this.#nodes.set(node.uid, node);
     this.#deleted.delete(node.uid);
-    this.#unlink(old);
+    if (old !== undefined) this.#unlink(old);
     for (const { uid } of node.owners) {
       const set = this.#dependents.get(uid) ?? new Set();
       this.#dependents.set(uid, set.add(node.uid));
@@ -106,14 +106,12 @@ export class OwnerGraph {
       .map(({ uid }) => uid);
   }
 
-  #unlink(old: GraphNode | undefined): void {
-    const owners = new Set(
-      old === undefined ? [] : (this.#nodes.get(old.uid)?.owners ?? []).map(({ uid }) => uid),
-    );
-    for (const { uid } of old?.owners ?? []) {
+  #unlink(old: GraphNode): void {
+    const owners = new Set(this.#nodes.get(old.uid)?.owners.map(({ uid }) => uid));
+    for (const { uid } of old.owners) {
       if (owners.has(uid)) continue;
       const set = this.#dependents.get(uid);
-      set?.delete(old?.uid ?? '');
+      set?.delete(old.uid);
       if (set?.size !== 0) continue;
       this.#dependents.delete(uid);
       this.#deleted.delete(uid);

@@ -1,6 +1,6 @@
 /** Limits for the speed at which an autoscaler follows its metrics: stabilization windows and rates. */
 import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from '@kubelab/api';
-import type { Cached } from '../shared/objects.ts';
+import { type Cached, sum } from '../shared/objects.ts';
 
 type Rules = Cached<HPAScalingRules>;
 
@@ -140,10 +140,8 @@ function rateLimit(
   const { policies = [], selectPolicy = 'Max' } = rules;
   if (selectPolicy === 'Disabled') return current;
   const limits = policies.map(({ type, value, periodSeconds }) => {
-    const changed = history.changes
-      .filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000)
-      .reduce((total, { count }) => total + count, 0);
-    const before = current - changed;
+    const recent = history.changes.filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000);
+    const before = current - sum(recent, ({ count }) => count);
     if (type === 'Pods') return before + sign * value;
     return sign > 0 ? Math.ceil(before * (1 + value / 100)) : Math.trunc(before * (1 - value / 100));
   });

@@ -20,13 +20,8 @@ export async function deleteContent(
   const all = discovery.resources.filter(holdsContent);
   const pods = await deleteResources(client, namespace, all.filter(isPods));
   const isWaiting = pods.remaining.length > 0 || pods.deleteErrors.length > 0;
-  const rest = isWaiting
-    ? pods
-    : await deleteResources(
-        client,
-        namespace,
-        all.filter((type) => !isPods(type)),
-      );
+  const others = all.filter((type) => !isPods(type));
+  const rest = isWaiting ? pods : await deleteResources(client, namespace, others);
   return { ...rest, discoveryFailures: discovery.failures };
 }
 

@@ -83,9 +83,7 @@ export function deletionStatus(
       'All content-preserving finalizers finished',
     ],
   ];
-  let conditions: NamespaceCondition[] = (namespace.status?.conditions ?? []).map((condition) => ({
-    ...condition,
-  }));
+  let conditions: NamespaceCondition[] = [...(namespace.status?.conditions ?? [])];
   for (const [type, problem, bad, good, fine] of rows) {
     const condition =
       problem === undefined

@@ -32,21 +32,16 @@ export function zonesOf(
   limits: EvictionLimits,
   isRecentlyAlive: (node: CachedNode) => boolean,
 ): Map<string, Zone> {
-  const counts = new Map<string, { ready: number; size: number }>();
-  for (const node of nodes) {
-    const name = zoneOf(node);
-    const zone = counts.get(name) ?? { ready: 0, size: 0 };
-    zone.size++;
-    if (readiness(node) === 'True' && isRecentlyAlive(node)) zone.ready++;
-    counts.set(name, zone);
-  }
-  const states = new Map([...counts].map(([name, { ready, size }]) => [name, stateOf(ready, size, limits)]));
-  const isAllFull = [...states.values()].every((state) => state === 'FullDisruption');
+  const zones = [...Map.groupBy(nodes, zoneOf)].map(([name, members]) => {
+    const ready = members.filter((node) => readiness(node) === 'True' && isRecentlyAlive(node));
+    return { name, size: members.length, state: stateOf(ready.length, members.length, limits) };
+  });
+  const isAllFull = zones.every(({ state }) => state === 'FullDisruption');
   return new Map(
-    [...states].map(([name, state]) => {
-      const size = counts.get(name)?.size ?? 0;
-      return [name, { state, evictionRate: isAllFull ? 0 : rateOf(state, size, limits) }];
-    }),
+    zones.map(({ name, size, state }) => [
+      name,
+      { state, evictionRate: isAllFull ? 0 : rateOf(state, size, limits) },
+    ]),
   );
 }
 

@@ -239,28 +239,20 @@ export function persistentVolumeBinder(
     }
     const driver = driverFor(provisioner, () => pods.list());
     if (driver === undefined)
-      return tell(claim, {
-        type: 'Normal',
-        reason: 'ExternalProvisioning',
-        message: waitingFor(provisioner),
-      });
+      return events.event(claim, 'Normal', 'ExternalProvisioning', waitingFor(provisioner));
+    const fail = (message: string) => events.event(claim, 'Warning', 'ProvisioningFailed', message);
     const problem = unsupportedField(claim);
-    if (problem !== undefined)
-      return tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message: problem });
+    if (problem !== undefined) return fail(problem);
     const nodeName = claim.metadata.annotations[SELECTED_NODE];
     const node = nodeName === undefined ? anyNode() : nodes.get(nodeName);
     const volume = volumeFor(claim, { ...storageClass, provisioner: driver }, node);
-    if (volume === undefined) {
-      const message = `node "${nodeName ?? ''}" not found`;
-      return tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message });
-    }
+    if (volume === undefined) return fail(`node "${nodeName ?? ''}" not found`);
     const made = await ifFree(() => client.create(PersistentVolume, volume)).catch((error: unknown) => {
-      const why = `Error creating provisioned PV object for claim ${objectKey(claim)}: ${errorMessage(error)}`;
-      tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message: why });
+      fail(`Error creating provisioned PV object for claim ${objectKey(claim)}: ${errorMessage(error)}`);
       throw error;
     });
     const message = `Successfully provisioned volume ${volume.metadata.name}`;
-    if (made !== undefined) tell(claim, { type: 'Normal', reason: 'ProvisioningSucceeded', message });
+    if (made !== undefined) events.event(claim, 'Normal', 'ProvisioningSucceeded', message);
   }
 
   function isOursToProvision(claim: CachedClaim, { provisioner }: CachedClass): boolean {
@@ -343,7 +335,7 @@ export function persistentVolumeBinder(
     }
     await deleteSeen(client, PersistentVolume, volume).catch((error: unknown) => {
       if (!isStatus(error, 'Conflict'))
-        tell(volume, { type: 'Warning', reason: 'VolumeFailedDelete', message: errorMessage(error) });
+        events.event(volume, 'Warning', 'VolumeFailedDelete', errorMessage(error));
       throw error;
     });
   }
@@ -359,11 +351,7 @@ export function persistentVolumeBinder(
     const seen = pods.get(`${ref.namespace}/${ref.name}`);
     if (seen === undefined) {
       await ifFree(() => client.create(Pod, pod)).catch((error: unknown) => {
-        tell(volume, {
-          type: 'Warning',
-          reason: 'VolumeFailedRecycle',
-          message: `Recycle failed: ${errorMessage(error)}`,
-        });
+        events.event(volume, 'Warning', 'VolumeFailedRecycle', `Recycle failed: ${errorMessage(error)}`);
         throw error;
       });
       return;
@@ -372,16 +360,16 @@ export function persistentVolumeBinder(
     const preconditions = { uid: seen.metadata.uid };
     await client.delete(Pod, ref, { preconditions }).catch(ignoring('NotFound', 'Conflict'));
     if (seen.status?.phase === 'Succeeded') {
-      tell(volume, { type: 'Normal', reason: 'VolumeRecycled', message: 'Volume recycled' });
+      events.event(volume, 'Normal', 'VolumeRecycled', 'Volume recycled');
       await release(volume, false);
     } else {
       const message = `Recycle failed: ${seen.status?.message ?? 'the recycler pod has failed'}`;
-      tell(volume, { type: 'Warning', reason: 'VolumeFailedRecycle', message });
+      events.event(volume, 'Warning', 'VolumeFailedRecycle', message);
       await setPhase(volume, 'Failed', message);
     }
   }
 
-  function tell(about: CachedClaim | CachedVolume, { type, reason, message }: Notice): void {
+  function tell(about: CachedClaim, { type, reason, message }: Notice): void {
     events.event(about, type, reason, message);
   }
 }

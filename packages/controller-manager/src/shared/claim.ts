@@ -5,13 +5,38 @@ import {
   type OwnerReference,
   type ResourceType,
 } from '@kubelab/api';
-import type { KubeClient } from '@kubelab/client';
+import type { ControllerDeps, KubeClient } from '@kubelab/client';
 import { allOrThrow } from './slow-start.ts';
 import { ifThere, patchSeen } from './writes.ts';
 import { refOf, type Cached } from './objects.ts';
 
+const ORPHANS = 'orphans';
+
+/** Adopts and releases objects according to `matches`, and returns the owner's objects. */
+export type Claimer<T> = (
+  owner: Cached<KubeObject>,
+  matches: (object: Cached<T>) => boolean,
+) => Promise<Cached<T>[]>;
+
+/** Must be called before the informers start, because it adds an index of the objects without a controller. */
+export function claimer<T extends KubeObject>(
+  { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
+  ownerType: ResourceType,
+  type: ResourceType<T>,
+): Claimer<T> {
+  const objects = informers.of(type);
+  objects.addIndex(ORPHANS, (object) =>
+    controllerOf(object) === undefined ? [(object as Cached<KubeObject>).metadata.namespace ?? ''] : [],
+  );
+  return (owner, matches) => {
+    const { uid, namespace = '' } = owner.metadata;
+    const candidates = [...objects.ownedBy(uid), ...objects.byIndex(ORPHANS, namespace)];
+    return carryOutClaim(client, owner, ownerType, type, planClaim(owner, candidates, matches));
+  };
+}
+
 /** The changes to make an owner's objects consistent with its selector. */
-export interface ClaimPlan<T> {
+interface ClaimPlan<T> {
   readonly owned: T[];
   readonly toAdopt: T[];
   readonly toRelease: T[];
@@ -22,7 +47,7 @@ export interface ClaimPlan<T> {
  * owned objects that no longer match are released. Objects that are being deleted are not changed, and an owner that is being deleted
  * adopts nothing.
  */
-export function planClaim<T extends Cached<KubeObject>>(
+function planClaim<T extends Cached<KubeObject>>(
   owner: Cached<KubeObject>,
   candidates: readonly T[],
   matches: (object: T) => boolean,
@@ -47,7 +72,7 @@ export function planClaim<T extends Cached<KubeObject>>(
  * Carries out the plan and returns the owner's objects. Before an adoption it asks the API server whether the owner still exists,
  * because the cache may be stale. Every write has the uid and resourceVersion as preconditions.
  */
-export async function carryOutClaim<T extends KubeObject>(
+async function carryOutClaim<T extends KubeObject>(
   client: KubeClient,
   owner: Cached<KubeObject>,
   ownerType: ResourceType,

@@ -18,10 +18,10 @@ import {
 } from '@kubelab/api';
 import type { ControllerDeps, Informer, KubeClient } from '@kubelab/client';
 import { compareText } from '@kubelab/component-base/text';
-import { carryOutClaim, planClaim } from './claim.ts';
+import { type Claimer, claimer } from './claim.ts';
 import { copyOf, type Cached } from './objects.ts';
 import { allOrThrow } from './slow-start.ts';
-import { type Enqueue, indexOrphans, onOwned, orphansOf } from './watching.ts';
+import { type Enqueue, onOwned } from './watching.ts';
 import { deleteSeen, ifFree, isNamespaceTerminating } from './writes.ts';
 
 export type CachedRevision = Cached<ControllerRevision>;
@@ -56,13 +56,14 @@ export class History<O extends Owner> {
   readonly #revisions: Informer<ControllerRevision>;
   readonly #owners: Informer<O>;
   readonly #type: ResourceType<O>;
+  readonly #claim: Claimer<ControllerRevision>;
 
   constructor({ client, informers }: ControllerDeps, type: ResourceType<O>) {
     this.#client = client;
     this.#revisions = informers.of(ControllerRevision);
     this.#owners = informers.of(type);
     this.#type = type;
-    indexOrphans(this.#revisions);
+    this.#claim = claimer({ client, informers }, type, ControllerRevision);
   }
 
   watch(enqueue: Enqueue): void {
@@ -78,12 +79,9 @@ export class History<O extends Owner> {
     owner: Cached<Owner>,
     hasPods: HistoryOwner['hasPods'],
   ): Promise<{ readonly own: readonly CachedRevision[]; readonly present: CachedRevision | undefined }> {
-    const { uid, namespace, deletionTimestamp } = owner.metadata;
-    const candidates = [...this.#revisions.ownedBy(uid), ...orphansOf(this.#revisions, namespace)];
-    const claim = planClaim(owner, candidates, (revision) => selects(owner, revision));
-    const own = await carryOutClaim(this.#client, owner, this.#type, ControllerRevision, claim);
+    const own = await this.#claim(owner, (revision) => selects(owner, revision));
     const plan = planHistory({ owner, type: this.#type, hasPods }, own);
-    if (deletionTimestamp !== undefined) return { own, present: plan.found };
+    if (owner.metadata.deletionTimestamp !== undefined) return { own, present: plan.found };
     return { own, present: await carryOutHistory(this.#client, plan) };
   }
 

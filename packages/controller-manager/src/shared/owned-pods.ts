@@ -13,11 +13,11 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, Expectations, type Informer, type ObjectKey } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
-import { carryOutClaim, planClaim } from './claim.ts';
+import { type Claimer, claimer } from './claim.ts';
 import { type Cached, copyOf, refOf } from './objects.ts';
 import type { CachedPod } from './pods.ts';
 import { slowStart } from './slow-start.ts';
-import { type Enqueue, indexOrphans, onOwned, orphansOf } from './watching.ts';
+import { type Enqueue, onOwned } from './watching.ts';
 import { isNamespaceTerminating } from './writes.ts';
 
 /** A kind of owner that has pods. */
@@ -37,6 +37,7 @@ export class OwnedPods<O extends KubeObject> {
   readonly #deps: ControllerDeps;
   readonly #of: PodOwners<O>;
   readonly #pods: Informer<Pod>;
+  readonly #claim: Claimer<Pod>;
   readonly #expectations: Expectations;
   /** Pod → the owner that waits for its deletion. */
   readonly #deleting = new Map<string, { readonly uid: string; readonly key: ObjectKey }>();
@@ -47,7 +48,7 @@ export class OwnedPods<O extends KubeObject> {
     this.#of = of;
     this.#pods = deps.informers.of(Pod);
     this.#expectations = new Expectations(deps.clock);
-    indexOrphans(this.#pods);
+    this.#claim = claimer(deps, of.type, Pod);
   }
 
   /** Queues owners when their pods change, or when there are orphans that they may adopt. */
@@ -74,14 +75,8 @@ export class OwnedPods<O extends KubeObject> {
 
   /** Adopts and releases pods, and returns those of the owner. */
   async claim(owner: Cached<O>): Promise<CachedPod[]> {
-    const seen = owner as Cached<KubeObject>;
-    const candidates = [
-      ...this.#pods.ownedBy(seen.metadata.uid),
-      ...orphansOf(this.#pods, seen.metadata.namespace),
-    ];
     const matcher = this.#of.matcherOf(owner);
-    const plan = planClaim(seen, candidates, (pod) => matcher.matches(pod.metadata.labels));
-    return await carryOutClaim(this.#deps.client, seen, this.#of.type, Pod, plan);
+    return await this.#claim(owner, (pod) => matcher.matches(pod.metadata.labels));
   }
 
   /** Creates `count` pods with slow start. Returns the first error. */

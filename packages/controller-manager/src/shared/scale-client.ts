@@ -25,12 +25,9 @@ export class ScaleClient {
   }
 
   async get(target: ScaleTarget, namespace: string): Promise<Scale> {
+    const ref = { namespace, name: target.name };
     const read = async () =>
-      (await this.#client.get(
-        await this.typeOf(target),
-        { namespace, name: target.name },
-        { subresource: 'scale' },
-      )) as Scale;
+      (await this.#client.get(await this.typeOf(target), ref, { subresource: 'scale' })) as Scale;
     try {
       return await read();
     } catch (error) {

@@ -28,22 +28,6 @@ export function enqueueSelf<T extends KubeObject>(informer: Informer<T>, enqueue
   onLatest(informer, (object) => enqueue(objectKey(object)));
 }
 
-const ORPHANS = 'orphans';
-
-/** Enables `orphansOf` to find objects without a controller; to be called before the informers start. */
-export function indexOrphans<T extends KubeObject>(informer: Informer<T>): void {
-  informer.addIndex(ORPHANS, (object) =>
-    controllerOf(object) === undefined ? [(object as CachedObject).metadata.namespace ?? ''] : [],
-  );
-}
-
-export function orphansOf<T extends KubeObject>(
-  informer: Informer<T>,
-  namespace: string | undefined,
-): Cached<T>[] {
-  return informer.byIndex(ORPHANS, namespace ?? '');
-}
-
 /**
  * Queues the owners (of one kind) of changed objects: the present owner and, if it has changed, the previous one. The uid is compared, so
  * that a new owner with an old name is not queued for its predecessor's objects. For an object without a controller, all owners are

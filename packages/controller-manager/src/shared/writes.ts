@@ -42,11 +42,8 @@ export async function deleteSeen<T extends KubeObject>(
 ): Promise<boolean> {
   const { uid, resourceVersion } = object.metadata;
   const preconditions = { uid, resourceVersion };
-  return (
-    (await ifThere(() =>
-      client.delete(type, refOf(object), { ...options, preconditions }).then(() => true),
-    )) ?? false
-  );
+  const deletion = client.delete(type, refOf(object), { ...options, preconditions });
+  return (await deletion.then(() => true, ignoring('NotFound'))) ?? false;
 }
 
 /** In a namespace that is being deleted nothing can be created, and nothing needs to be. */

@@ -20,12 +20,12 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
-import { carryOutClaim, planClaim } from '../shared/claim.ts';
+import { claimer } from '../shared/claim.ts';
 import { type CachedRevision, History, templateOf } from '../shared/history.ts';
 import { refOf } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
-import { enqueueSelf, indexOrphans, onOwned, orphansOf } from '../shared/watching.ts';
+import { enqueueSelf, onOwned } from '../shared/watching.ts';
 import { ifFree, ifThere, isNamespaceTerminating } from '../shared/writes.ts';
 import {
   claimOwners,
@@ -36,7 +36,7 @@ import {
   type CachedStatefulSet,
   statefulPod,
 } from './pod.ts';
-import { planStatefulSet, type StatefulPlan, statefulStatus } from './plan.ts';
+import { ordinals, planStatefulSet, type StatefulPlan, statefulStatus } from './plan.ts';
 
 const WORKERS = 5;
 
@@ -46,7 +46,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   const pods = informers.of(Pod);
   const history = new History(deps, StatefulSet);
   const claims = informers.of(PersistentVolumeClaim);
-  indexOrphans(pods);
+  const claimPods = claimer(deps, StatefulSet, Pod);
 
   return {
     name: 'statefulset',
@@ -76,7 +76,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   async function reconcile(key: ObjectKey): Promise<Result> {
     const set = sets.get(key);
     if (set === undefined) return done;
-    const members = await claimPods(set);
+    const members = await claimPods(set, (pod) => matches(set, pod));
     const ofPods = new Set(members.map(revisionOfPod));
     const hasPods = ({ metadata }: CachedRevision) => ofPods.has(metadata.name);
     const { own, present: update } = await history.sync(set, hasPods);
@@ -119,23 +119,16 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     ]);
   }
 
-  async function claimPods(set: CachedStatefulSet): Promise<CachedPod[]> {
-    const candidates = [...pods.ownedBy(set.metadata.uid), ...orphansOf(pods, set.metadata.namespace)];
-    const claim = planClaim(set, candidates, (pod) => matches(set, pod));
-    return await carryOutClaim(client, set, StatefulSet, Pod, claim);
-  }
-
   /** The owners of the claims must be set before a pod is deleted, because they decide whether the claims are deleted too. */
   async function ownClaims(set: CachedStatefulSet, members: readonly CachedPod[]): Promise<void> {
-    const start = set.spec.ordinals?.start ?? 0;
-    const isCondemned = (ordinal: number) => ordinal < start || ordinal >= start + (set.spec.replicas ?? 1);
+    const { start, end } = ordinals(set);
+    const isCondemned = (ordinal: number) => ordinal < start || ordinal >= end;
     for (const pod of members) {
       const ordinal = ordinalOf(set, pod);
       if (ordinal === undefined) continue;
       for (const { metadata } of claimsFor(set, ordinal)) {
         const claim = claims.get(`${set.metadata.namespace}/${metadata.name}`);
-        const owners =
-          claim === undefined ? undefined : claimOwners(set, claim, isCondemned(ordinal) ? pod : undefined);
+        const owners = claim && claimOwners(set, claim, isCondemned(ordinal) ? pod : undefined);
         if (claim === undefined || owners === undefined) continue;
         const owned = { ...claim, metadata: { ...claim.metadata, ownerReferences: owners } };
         await ifThere(() => client.update(PersistentVolumeClaim, owned)).catch((error: unknown) => {

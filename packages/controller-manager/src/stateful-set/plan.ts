@@ -87,7 +87,7 @@ function split(
   return { members, surplus };
 }
 
-function ordinals(set: CachedStatefulSet): { start: number; end: number } {
+export function ordinals(set: CachedStatefulSet): { start: number; end: number } {
   const start = set.spec.ordinals?.start ?? 0;
   return { start, end: start + (set.spec.replicas ?? 1) };
 }
