@@ -4,11 +4,8 @@ import { type AdmissionPlugin, writtenPod } from './plugin.ts';
 export const alwaysPullImages: AdmissionPlugin = {
   name: 'AlwaysPullImages',
   admit(attributes) {
-    const {
-      containers = [],
-      initContainers = [],
-      ephemeralContainers = [],
-    } = writtenPod(attributes)?.spec ?? {};
+    const spec = writtenPod(attributes)?.spec;
+    const { containers = [], initContainers = [], ephemeralContainers = [] } = spec ?? {};
     for (const container of [...containers, ...initContainers, ...ephemeralContainers])
       container.imagePullPolicy = 'Always';
   },

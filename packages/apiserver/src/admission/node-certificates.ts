@@ -33,7 +33,7 @@ export function nodeCertificateRequest(attributes: Attributes, node: string): vo
     throw refused(attributes, `can only create a node CSR with CN=system:node:${node}`);
 }
 
-interface Deps {
+export interface NodeDeps {
   readonly lookup: Lookup;
   readonly authorizer: Authorizer;
 }
@@ -42,7 +42,7 @@ interface Deps {
 export async function podCertificateRequest(
   attributes: Attributes,
   node: string,
-  { lookup, authorizer }: Deps,
+  { lookup, authorizer }: NodeDeps,
 ): Promise<void> {
   const { operation, subresource, namespace } = attributes;
   if (operation !== 'CREATE') throw refused(attributes, `unexpected operation ${operation}`);

@@ -1,13 +1,9 @@
 import type { Pod, Volume } from '@kubelab/api';
-import { type Authorizer, permission } from '../authz/authorizer.ts';
+import { permission } from '../authz/authorizer.ts';
 import { PARTS } from '../optional/parts.ts';
 import type { Lookup } from '../registry/lookup.ts';
+import type { NodeDeps } from './node-certificates.ts';
 import { type Attributes, refused } from './plugin.ts';
-
-interface Deps {
-  readonly lookup: Lookup;
-  readonly authorizer: Authorizer;
-}
 
 /**
  * A kubelet only gets tokens for audiences that the pod's volumes or their CSI drivers request. Other audiences need the permission
@@ -17,7 +13,7 @@ export async function checkTokenAudience(
   attributes: Attributes,
   pod: Pod,
   audiences: readonly string[],
-  { lookup, authorizer }: Deps,
+  { lookup, authorizer }: NodeDeps,
 ): Promise<void> {
   if (audiences.length > 1) throw refused(attributes, 'node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;

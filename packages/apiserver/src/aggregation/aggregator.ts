@@ -122,11 +122,10 @@ export class Aggregator {
     if (apiService === undefined) return undefined;
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     const body = isRead ? {} : { body: await request.body() };
-    const reached = await this.#reach(apiService, () =>
+    const response = await this.#reach(apiService, () =>
       this.#deps.backends.send(apiService, { ...forwardedRequest(request, path, user), ...body }),
     ).catch(unavailableText);
-    if ('kind' in reached) return reached;
-    const response = reached;
+    if ('kind' in response) return response;
     const headers = endToEnd(response.headers);
     return {
       kind: 'stream',

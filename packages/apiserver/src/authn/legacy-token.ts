@@ -45,11 +45,9 @@ export class LegacyServiceAccountTokens implements TokenAuthenticator {
       const value = payload?.[`${CLAIM}${name}`];
       return typeof value === 'string' ? value : '';
     };
-    const [namespace, name, uid] = [
-      claim('namespace'),
-      claim('service-account.name'),
-      claim('service-account.uid'),
-    ];
+    const namespace = claim('namespace');
+    const name = claim('service-account.name');
+    const uid = claim('service-account.uid');
     const user = serviceAccountUserName(namespace, name);
     if (payload?.sub !== user) return undefined;
     const secret = await lookup.fresh(

@@ -149,13 +149,7 @@ function kubernetesClaims(value: unknown): KubernetesClaims | undefined {
   const { namespace, serviceaccount, pod, node, secret } = value as Record<string, unknown>;
   if (typeof namespace !== 'string' || !isNamed(serviceaccount)) return undefined;
   for (const bound of [pod, node, secret]) if (bound !== undefined && !isNamed(bound)) return undefined;
-  return {
-    namespace,
-    serviceaccount,
-    pod: pod as Named | undefined,
-    node: node as Named | undefined,
-    secret: secret as Named | undefined,
-  };
+  return { namespace, serviceaccount, pod, node, secret } as KubernetesClaims;
 }
 
 function isNamed(value: unknown): value is Named {

@@ -44,18 +44,10 @@ export async function verifyToken(
   try {
     const { kid } = decodeProtectedHeader(token);
     const { issuer, requiredClaims, nowMs } = demands;
+    const options = { issuer, requiredClaims, currentDate: new Date(nowMs), clockTolerance: LEEWAY_SECONDS };
     for (const { key, algorithm } of keys.filter(({ id }) => kid === undefined || id === kid)) {
       try {
-        const currentDate = new Date(nowMs);
-        return (
-          await jwtVerify(token, key, {
-            issuer,
-            requiredClaims,
-            algorithms: [algorithm],
-            currentDate,
-            clockTolerance: LEEWAY_SECONDS,
-          })
-        ).payload;
+        return (await jwtVerify(token, key, { ...options, algorithms: [algorithm] })).payload;
       } catch (error) {
         // With a key ID there is only one candidate. Without one, try the next key.
         if (!(error instanceof errors.JOSEError)) throw error;

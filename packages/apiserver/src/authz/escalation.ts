@@ -1,12 +1,4 @@
-import {
-  ClusterRole,
-  errors,
-  type KubeObject,
-  type PolicyRule,
-  Role,
-  type RoleBinding,
-  type RoleRef,
-} from '@kubelab/api';
+import { ClusterRole, errors, Role, type RoleBinding, type RoleRef } from '@kubelab/api';
 import type { AdmissionPlugin, Attributes } from '../admission/plugin.ts';
 import { changesOnlyOwners } from '../core/owner-changes.ts';
 import { GROUP_MASTERS } from '../core/user.ts';
@@ -14,8 +6,6 @@ import type { Lookup } from '../registry/lookup.ts';
 import { type Authorizer, permission } from './authorizer.ts';
 import { type Rbac, RBAC_GROUP } from './rbac.ts';
 import { EVERYTHING, type Rule, uncovered } from './rules.ts';
-
-type WithRules = KubeObject & { rules?: PolicyRule[] | null };
 
 /**
  * Users cannot grant more permissions than they have (upstream: `rbac/escalation_check.go`).
@@ -37,7 +27,7 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
         case 'clusterroles': {
           const name = operation === 'CREATE' ? '' : object.metadata.name;
           if (await may('escalate', attributes, resource.resource, name)) return;
-          refuse(rbac, attributes, rulesIn(object));
+          refuse(rbac, attributes, (object as Role).rules ?? []);
           // An aggregated role includes rules of future roles, so only users with all permissions may write one.
           if (
             (isAggregated(object) || isAggregated(old)) &&
@@ -110,10 +100,6 @@ function compact(rule: Rule): string {
     return values.length === 0 ? [] : [`${label}:[${values.map((text) => JSON.stringify(text)).join(' ')}]`];
   });
   return `{${parts.join(', ')}}`;
-}
-
-function rulesIn(object: KubeObject): readonly Rule[] {
-  return (object as WithRules).rules ?? [];
 }
 
 function isAggregated(role: ClusterRole | undefined): boolean {

@@ -81,7 +81,7 @@ export class NodeAuthorizer implements Authorizer {
         (resource === 'persistentvolumes' || pod.metadata.namespace === namespace) &&
         this.#refersTo(pod, resource, name),
     );
-    return isRelated ? allowed : refused(`no relationship found between node '${node}' and this object`);
+    return allowedIfRelated(isRelated, node);
   }
 
   #podsOn(node: string): Pod[] {
@@ -125,10 +125,7 @@ export class NodeAuthorizer implements Authorizer {
         ? allowed
         : refused('can only list/watch/deletecollection resourceslices with nodeName field selector');
     }
-    const slice = this.#lookup.get(ResourceSlice, name);
-    return slice?.spec.nodeName === node
-      ? allowed
-      : refused(`no relationship found between node '${node}' and this object`);
+    return allowedIfRelated(this.#lookup.get(ResourceSlice, name)?.spec.nodeName === node, node);
   }
 
   /** A kubelet may only read its own pods. What it may write is decided by NodeRestriction, which has the object. */
@@ -139,10 +136,7 @@ export class NodeAuthorizer implements Authorizer {
       if (name === '') return refused(`can only list/watch pods with spec.nodeName field selector`);
     }
     if ((verb === 'get' || verb === 'list' || verb === 'watch') && subresource === '') {
-      const pod = this.#lookup.get(Pod, `${namespace}/${name}`);
-      return pod?.spec.nodeName === node
-        ? allowed
-        : refused(`no relationship found between node '${node}' and this object`);
+      return allowedIfRelated(this.#lookup.get(Pod, `${namespace}/${name}`)?.spec.nodeName === node, node);
     }
     return byRules(request);
   }
@@ -163,6 +157,10 @@ const allowed: Decision = { allowed: true, reason: '' };
 
 function refused(reason: string): Decision {
   return { allowed: false, reason };
+}
+
+function allowedIfRelated(isRelated: boolean, node: string): Decision {
+  return isRelated ? allowed : refused(`no relationship found between node '${node}' and this object`);
 }
 
 function byRules(request: AccessRequest): Decision {
@@ -196,22 +194,24 @@ function selectsNode(selector: string | undefined, node: string): boolean {
 
 /** All secrets to which the pod refers in any field. */
 export function secretsOf(pod: Pod): Set<string> {
-  const { spec } = pod;
-  const names = new Set<string>();
-  for (const { name } of spec.imagePullSecrets ?? []) if (name) names.add(name);
-  for (const reference of envReferences(pod, 'secret')) names.add(reference);
-  for (const volume of spec.volumes ?? []) for (const name of volumeSecrets(volume)) names.add(name);
-  return names;
+  const { imagePullSecrets = [], volumes = [] } = pod.spec;
+  return setOfNames([
+    ...imagePullSecrets.map(({ name }) => name),
+    ...envReferences(pod, 'secret'),
+    ...volumes.flatMap(volumeSecrets),
+  ]);
 }
 
 export function configMapsOf(pod: Pod): Set<string> {
-  const names = new Set<string>(envReferences(pod, 'configMap'));
-  for (const volume of pod.spec.volumes ?? []) {
-    if (volume.configMap?.name) names.add(volume.configMap.name);
-    for (const source of volume.projected?.sources ?? [])
-      if (source.configMap?.name) names.add(source.configMap.name);
-  }
-  return names;
+  const sources = (pod.spec.volumes ?? []).flatMap((volume) => [
+    volume,
+    ...(volume.projected?.sources ?? []),
+  ]);
+  return setOfNames([...envReferences(pod, 'configMap'), ...sources.map(({ configMap }) => configMap?.name)]);
+}
+
+function setOfNames(names: readonly (string | undefined)[]): Set<string> {
+  return new Set(names.filter((name): name is string => Boolean(name)));
 }
 
 /** Returns the first kind of API object that the pod refers to. Mirror pods must not refer to any. */
@@ -247,13 +247,13 @@ function resourceClaimsOf({ spec, status }: Pod): Set<string | undefined> {
   return new Set([...claims.map(({ resourceClaimName }) => resourceClaimName), extended]);
 }
 
-function envReferences({ spec }: Pod, kind: 'secret' | 'configMap'): string[] {
+function envReferences({ spec }: Pod, kind: 'secret' | 'configMap') {
   const containers = [
     ...(spec.initContainers ?? []),
     ...spec.containers,
     ...(spec.ephemeralContainers ?? []),
   ];
-  const names = containers.flatMap((container) => [
+  return containers.flatMap((container) => [
     ...(container.envFrom ?? []).map((from) =>
       kind === 'secret' ? from.secretRef?.name : from.configMapRef?.name,
     ),
@@ -261,11 +261,10 @@ function envReferences({ spec }: Pod, kind: 'secret' | 'configMap'): string[] {
       kind === 'secret' ? valueFrom?.secretKeyRef?.name : valueFrom?.configMapKeyRef?.name,
     ),
   ]);
-  return names.filter((name): name is string => name !== undefined && name !== '');
 }
 
-function volumeSecrets(volume: Volume): string[] {
-  const names = [
+function volumeSecrets(volume: Volume): (string | undefined)[] {
+  return [
     volume.secret?.secretName,
     ...(volume.projected?.sources ?? []).map((source) => source.secret?.name),
     volume.azureFile?.secretName,
@@ -278,5 +277,4 @@ function volumeSecrets(volume: Volume): string[] {
     volume.scaleIO?.secretRef?.name,
     volume.storageos?.secretRef?.name,
   ];
-  return names.filter((name): name is string => name !== undefined && name !== '');
 }

@@ -17,13 +17,6 @@ import { type Rule, ruleAllows } from './rules.ts';
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const BY_SUBJECT = 'subject';
 
-interface RbacCaches {
-  readonly roles: ResourceCache;
-  readonly clusterRoles: ResourceCache;
-  readonly roleBindings: ResourceCache;
-  readonly clusterRoleBindings: ResourceCache;
-}
-
 /** Rules, together with the binding that grants them. */
 export interface BoundRules {
   readonly binding: string;
@@ -36,7 +29,7 @@ export interface BoundRules {
  * one of their groups. No rule can deny a request.
  */
 export class Rbac implements Authorizer {
-  readonly #caches: RbacCaches;
+  readonly #caches: Record<'roles' | 'clusterRoles' | 'roleBindings' | 'clusterRoleBindings', ResourceCache>;
   readonly #aggregates: boolean;
   /** The rules of aggregated cluster roles, valid for one version of the cluster roles. */
   #aggregated = new Map<string, readonly Rule[]>();

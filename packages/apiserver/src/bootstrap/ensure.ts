@@ -75,13 +75,7 @@ export class Ensure {
     });
   }
 
-  #fresh<T extends KubeObject>({
-    resource,
-    object,
-  }: {
-    readonly resource: ServedResource;
-    readonly object: T;
-  }): T {
+  #fresh<T extends KubeObject>({ resource, object }: Pick<Wanted<T>, 'resource' | 'object'>): T {
     const fresh = structuredClone(object);
     fresh.metadata.uid = this.#objects.random.uuid();
     fresh.metadata.creationTimestamp = rfc3339(this.#objects.clock.now());

@@ -44,7 +44,7 @@ export class CacheEntry {
 
   /** Makes an entry from a stored value, which does not contain the resourceVersion. Throws SyntaxError if it is not a JSON object. */
   static fromStored(key: string, revision: number, stored: Uint8Array, type: WatchEventType): CacheEntry {
-    const head = headOf(type);
+    const head = HEADS[type];
     const whole = forNow([head, ...spliceRevision(stored, revision), TAIL]);
     const span = findManagedFields(whole);
     if (span === undefined)
@@ -58,7 +58,7 @@ export class CacheEntry {
 
   /** The JSON of the object with `metadata.resourceVersion`, without its managed fields. */
   get bytes(): Buffer {
-    return this.#frame.subarray(headOf(this.#frameType).length, this.#frame.length - TAIL.length);
+    return this.#frame.subarray(HEADS[this.#frameType].length, this.#frame.length - TAIL.length);
   }
 
   get object(): KubeObject {
@@ -68,12 +68,12 @@ export class CacheEntry {
 
   /** `bytes` including the managed fields, in several pieces. */
   get wholeBytes(): readonly Buffer[] {
-    return this.#piecesFrom(headOf(this.#frameType).length);
+    return this.#piecesFrom(HEADS[this.#frameType].length);
   }
 
   /** `wholeBytes` starting at the key `metadata`, for list items. `typeLength` is the length of `{"kind":"Pod","apiVersion":"v1",`. */
   untypedBytes(typeLength: number): readonly Buffer[] {
-    const head = headOf(this.#frameType).length;
+    const head = HEADS[this.#frameType].length;
     const usual = head + typeLength;
     const isUsual = this.#frame[usual - 1] === COMMA && this.#frame[usual + METADATA.length - 1] === BRACE;
     return this.#piecesFrom(isUsual ? usual : head + 1);
@@ -83,7 +83,7 @@ export class CacheEntry {
     const frame = this.#frame;
     const end = frame.length - TAIL.length;
     if (this.#managed === undefined) return [frame.subarray(start, end)];
-    const at = headOf(this.#frameType).length + this.#managed.at;
+    const at = HEADS[this.#frameType].length + this.#managed.at;
     return [frame.subarray(start, at), MANAGED_KEY, this.#managed.list, frame.subarray(at, end)];
   }
 
@@ -133,7 +133,7 @@ export class CacheEntry {
   /** The same object with a later revision, which a watcher gets when the object was deleted or does not match its selector any more. */
   atRevision(revision: number, type: WatchEventType): CacheEntry {
     const frame = frameOf(type, replaceRevision(this.bytes, revision));
-    const grown = frame.length - headOf(type).length - TAIL.length - this.bytes.length;
+    const grown = frame.length - HEADS[type].length - TAIL.length - this.bytes.length;
     const managed = this.#managed && { ...this.#managed, at: this.#managed.at + grown };
     return new CacheEntry(this.key, revision, { frame, type, managed });
   }
@@ -192,12 +192,8 @@ const HEADS = {
 } as const;
 const TAIL = Buffer.from('}\n');
 
-function headOf(type: WatchEventType): Buffer {
-  return HEADS[type];
-}
-
 function frameOf(type: WatchEventType, parts: readonly Uint8Array[]): Buffer {
-  return joined([headOf(type), ...parts, TAIL]);
+  return joined([HEADS[type], ...parts, TAIL]);
 }
 
 /** Uses separate memory, because a buffer from Node's pool would keep the whole pool in memory. */

@@ -72,17 +72,14 @@ export class ResourceCache {
 
   /** The entries whose keys start with `prefix`, ordered by key. */
   list(prefix = ''): CacheEntry[] {
-    const found: CacheEntry[] = [];
-    for (const key of this.#keys.withPrefix(prefix)) {
-      const entry = this.#entries.get(key);
-      if (entry !== undefined) found.push(entry);
-    }
-    return found;
+    return this.#entriesOf(this.#keys.withPrefix(prefix));
   }
 
   byIndex(index: string, value: string): CacheEntry[] {
-    const keys = this.#keysByTopic.get(topicOf(index, value));
-    if (keys === undefined) return [];
+    return this.#entriesOf(this.#keysByTopic.get(topicOf(index, value)) ?? []);
+  }
+
+  #entriesOf(keys: Iterable<string>): CacheEntry[] {
     const found: CacheEntry[] = [];
     for (const key of keys) {
       const entry = this.#entries.get(key);

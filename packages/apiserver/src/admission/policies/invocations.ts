@@ -64,9 +64,9 @@ export async function invocationsFor<P extends Policy, B extends Binding>(
     const resource = await versionMatched(attributes, policy.spec?.matchConstraints, deps);
     if (resource === undefined) continue;
     const own = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name).toSorted(byName);
-    const unknown = own.length === 0 ? undefined : unknownKind(policy.spec?.paramKind, deps);
-    if (unknown !== undefined) {
-      const why = `failed to find resource referenced by paramKind: '${unknown}'`;
+    const paramKind = policy.spec?.paramKind;
+    if (own.length > 0 && paramKind !== undefined && resourceOf(paramKind, deps.kinds) === undefined) {
+      const why = `failed to find resource referenced by paramKind: '${paramKind.apiVersion}, Kind=${paramKind.kind}'`;
       wrong.push({ policy, binding: undefined, problem: `failed to configure policy: ${why}` });
       continue;
     }
@@ -81,7 +81,7 @@ export async function invocationsFor<P extends Policy, B extends Binding>(
           policy,
           binding,
           resource,
-          params: await paramsOf(attributes, policy.spec?.paramKind, paramRef, deps),
+          params: await paramsOf(attributes, paramKind, paramRef, deps),
         });
       } catch (error) {
         wrong.push({ policy, binding, problem: `failed to configure binding: ${errorMessage(error)}` });
@@ -113,12 +113,6 @@ function resourceOf(
 ): ServedResource | undefined {
   const { group, version } = parseGroupVersion(apiVersion);
   return kinds().find((one) => one.group === group && one.version === version && one.kind === kind);
-}
-
-/** The kind of a policy's parameters, if it is not served. */
-function unknownKind(kind: ParamKind | undefined, { kinds }: PolicyDeps): string | undefined {
-  if (kind === undefined || resourceOf(kind, kinds) !== undefined) return undefined;
-  return `${kind.apiVersion}, Kind=${kind.kind}`;
 }
 
 async function paramsOf(

@@ -153,11 +153,8 @@ function refuse(attributes: Attributes, failures: readonly Failure[]): void {
     return `policy ${who} denied request: ${problem}`;
   });
   if (messages[0] === undefined) return;
-  const error = refused(
-    attributes,
-    messages[0],
-    messages.map((message) => ({ message })),
-  );
+  const causes = messages.map((message) => ({ message }));
+  const error = refused(attributes, messages[0], causes);
   error.status.message = messages[0];
   if (counted[0]?.reason !== undefined) error.status.reason = counted[0].reason;
   throw error;

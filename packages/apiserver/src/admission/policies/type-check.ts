@@ -106,17 +106,15 @@ function kindsOf(rules: readonly RuleWithOperations[], served: readonly ServedRe
 function kindType({ schema }: ServedResource): CelType {
   if (!hasDefinition(schema)) return DYN;
   const { id, openapi } = definitionOf(schema);
-  if (openapi === undefined) return objectType({ schema });
+  if (openapi === undefined) return objectType(schema);
   // Unlike the rules of a custom resource, a policy can read all of its metadata.
   const custom = celTypeOf(openapi().schema);
-  return structOf(id, (name) =>
-    name === 'metadata' ? objectType({ schema: 'ObjectMeta' }) : custom?.field?.(name),
-  );
+  return structOf(id, (name) => (name === 'metadata' ? objectType('ObjectMeta') : custom?.field?.(name)));
 }
 
 const known = new Map<string, CelType>();
 
-function objectType({ schema }: Pick<ServedResource, 'schema'>): CelType {
+function objectType(schema: string): CelType {
   const found = known.get(schema);
   if (found !== undefined) return found;
   const { id, fields } = definitionOf(schema);
@@ -131,7 +129,7 @@ function objectType({ schema }: Pick<ServedResource, 'schema'>): CelType {
 function fieldType({ type, ref, items }: Field): CelType {
   switch (type) {
     case 'object':
-      return ref === undefined ? DYN : objectType({ schema: ref });
+      return ref === undefined ? DYN : objectType(ref);
     case 'array':
       return listOf(items === undefined ? DYN : fieldType(items));
     case 'map':
@@ -139,6 +137,8 @@ function fieldType({ type, ref, items }: Field): CelType {
     case 'boolean':
       return BOOL;
     case 'string':
+    case 'bytes':
+    case 'quantity':
       return STRING;
     case 'double':
       return DOUBLE;
@@ -148,9 +148,6 @@ function fieldType({ type, ref, items }: Field): CelType {
     case 'int32':
     case 'int64':
       return INT;
-    case 'bytes':
-    case 'quantity':
-      return STRING;
     default:
       return DYN;
   }

@@ -43,12 +43,8 @@ export function validatingPolicies(deps: PolicyDeps): AdmissionPlugin {
     async validate(attributes) {
       if (lookup.cache(ValidatingAdmissionPolicyBinding).size === 0 || isExempt(attributes)) return;
       const policies = lookup.list(ValidatingAdmissionPolicy);
-      const { found, wrong } = await invocationsFor(
-        attributes,
-        policies,
-        lookup.list(ValidatingAdmissionPolicyBinding),
-        deps,
-      );
+      const bindings = lookup.list(ValidatingAdmissionPolicyBinding);
+      const { found, wrong } = await invocationsFor(attributes, policies, bindings, deps);
       const denials: Denial[] = wrong
         .filter(({ policy }) => policy.spec?.failurePolicy !== 'Ignore')
         .map(({ policy, binding, problem }) => ({ policy, binding, message: problem }));
@@ -93,7 +89,7 @@ class PolicyResults {
     const isOpen = policy.spec?.failurePolicy === 'Ignore';
     const fail = (message: string, index = 0) => {
       if (isOpen) this.#count(policy, binding, message, 'allow');
-      else this.#deny(policy, binding, { message, index });
+      else this.#deny(policy, binding, message, index);
     };
     let compiled: CompiledValidation;
     try {
@@ -128,7 +124,7 @@ class PolicyResults {
         (await this.#messageOf(message, variables, input)) ||
         validation?.message?.trim() ||
         `failed expression: ${validation?.expression.trim()}`;
-      this.#deny(policy, binding, { message: text, reason: validation?.reason, index });
+      this.#deny(policy, binding, text, index, validation?.reason);
     }
     budget = COST_PER_OBJECT_MAX;
     for (const { key, program } of compiled.annotations) {
@@ -179,15 +175,7 @@ class PolicyResults {
   }
 
   /** Applies the actions that the binding specifies. */
-  #deny(
-    policy: Policy,
-    binding: Binding,
-    {
-      message,
-      reason,
-      index,
-    }: { readonly message: string; readonly reason?: string | undefined; readonly index: number },
-  ): void {
+  #deny(policy: Policy, binding: Binding, message: string, index: number, reason?: string): void {
     const [policyName, bindingName] = [policy.metadata.name, binding.metadata.name];
     const actions = binding.spec?.validationActions ?? [];
     for (const action of actions) this.#count(policy, binding, message, action.toLowerCase());

@@ -77,21 +77,10 @@ function mismatch(value: unknown, at: string, goType: string): string {
 /** Returns the content of a valid response, or the reason why it is invalid. */
 export function verified(
   answer: unknown,
-  {
-    uid,
-    version,
-    isMutating,
-  }: { readonly uid: string; readonly version: string; readonly isMutating: boolean },
+  { uid, version, isMutating }: Readonly<{ uid: string; version: string; isMutating: boolean }>,
 ): ReviewResponse | string {
-  const {
-    kind = '',
-    apiVersion = '',
-    response,
-  } = (answer ?? {}) as {
-    kind?: string;
-    apiVersion?: string;
-    response?: ReviewResponse | null;
-  };
+  type Review = { kind?: string; apiVersion?: string; response?: ReviewResponse | null };
+  const { kind = '', apiVersion = '', response } = (answer ?? {}) as Review;
   if (response === undefined || response === null) return 'webhook response was absent';
   // v1beta1 responses are not checked further, and patches from validating webhooks are ignored.
   if (version === 'v1beta1') {
