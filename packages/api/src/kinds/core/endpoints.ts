@@ -7,8 +7,8 @@ import {
   dnsSubdomain,
   type Errors,
   oneOf,
-  PROTOCOLS,
   portNumber,
+  PROTOCOLS,
   qualifiedName,
 } from '../shared/checks.ts';
 import { NONE, shortened, withNameAndAge } from '../shared/table.ts';

@@ -9,8 +9,7 @@ import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { certificateRequestOfPem } from '../../../x509/certificate-request.ts';
 import { certificateOfDer } from '../../../x509/certificate.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
-import type { Errors } from '../../shared/checks.ts';
-import { oneOf, optionalOneOf } from '../../shared/checks.ts';
+import { type Errors, oneOf, optionalOneOf } from '../../shared/checks.ts';
 import { validateSignerName } from '../../shared/signer-names.ts';
 
 const EXPIRATION_SECONDS_MIN = 600;
