@@ -85,23 +85,22 @@ export class Pipeline {
 
   async handle(request: ApiRequest): Promise<ApiResponse> {
     const { metrics, clock } = this.#deps;
-    const startMs = clock.monotonic();
+    const trace = this.#traceOf(request);
     let info: RequestInfo | undefined;
     let response: ApiResponse;
     const warnings = new Set<string>();
-    const trace: Trace = { auditId: this.#auditId(request), receivedMs: clock.now(), startMs };
     try {
       info = infoOf(request);
       if (!isLongRunning(info)) checkTimeout(request.query.get('timeout') ?? '');
       response = await this.#handle(request, info, warnings, trace);
     } catch (error) {
-      response = refusalFor(request, errorBody(this.#refusal(error, request), [...warnings]));
+      response = refusalFor(request, errorBody(this.refusal(error, request), [...warnings]));
       // An unauthenticated request only gets this one audit event.
       if (response.code === 401 && trace.record === undefined && info !== undefined)
         this.#recordOf(request, info, UNKNOWN_USER, trace)?.stage('ResponseStarted', response);
     }
     finishRecord(trace.record, request, response);
-    metrics.observe(info, response.code, clock.monotonic() - startMs);
+    metrics.observe(info, response.code, clock.monotonic() - trace.startMs);
     return this.#withHeaders(request, response, trace);
   }
 
@@ -131,26 +130,16 @@ export class Pipeline {
 
   /** Completes the audit record of an upgrade: when it is rejected, or when the connection ends. */
   async #recorded<T>(request: ApiRequest, run: (trace: Trace) => Promise<T>): Promise<T> {
-    const { clock } = this.#deps;
-    const trace: Trace = {
-      auditId: this.#auditId(request),
-      receivedMs: clock.now(),
-      startMs: clock.monotonic(),
-    };
+    const trace = this.#traceOf(request);
     try {
       const result = await run(trace);
       finishRecord(trace.record, request, { kind: 'upgraded', code: 101 });
       return result;
     } catch (error) {
-      const refusal = this.#refusal(error, request);
+      const refusal = this.refusal(error, request);
       finishRecord(trace.record, request, errorBody(refusal, []));
       throw refusal;
     }
-  }
-
-  /** Converts any error to an ApiError. */
-  refusal(error: unknown, request: ApiRequest): ApiError {
-    return this.#refusal(error, request);
   }
 
   async #handle(
@@ -245,10 +234,7 @@ export class Pipeline {
     }
     if (resource.deprecation !== undefined) warnings.add(resource.deprecation);
     checkScope(resource, info);
-    const subresource =
-      info.subresource === ''
-        ? undefined
-        : resource.subresources.find(({ name }) => name === info.subresource);
+    const subresource = resource.subresources.find(({ name }) => name === info.subresource);
     if (info.subresource !== '' && subresource === undefined) throw errors.noSuchPath();
     const mayAlso = (verb: string) =>
       this.#authorize({ ...accessRequestOf(user, info, request.query), verb });
@@ -266,7 +252,8 @@ export class Pipeline {
     };
   }
 
-  #refusal(error: unknown, request: ApiRequest): ApiError {
+  /** Converts any error to an ApiError. */
+  refusal(error: unknown, request: ApiRequest): ApiError {
     if (error instanceof ApiError) return error;
     if (error instanceof MalformedPathError) return errors.badRequest(error.message);
     if (error instanceof NotFreshError) {
@@ -291,9 +278,11 @@ export class Pipeline {
     return { ...prettyIfWanted(request, response), headers };
   }
 
-  #auditId({ headers }: ApiRequest): string {
+  #traceOf({ headers }: ApiRequest): Trace {
+    const { clock, random } = this.#deps;
     const given = headers['audit-id'];
-    return given !== undefined && /^[\w-]{1,64}$/.test(given) ? given : this.#deps.random.uuid();
+    const auditId = given !== undefined && /^[\w-]{1,64}$/.test(given) ? given : random.uuid();
+    return { auditId, receivedMs: clock.now(), startMs: clock.monotonic() };
   }
 }
 

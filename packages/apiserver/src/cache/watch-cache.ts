@@ -108,6 +108,10 @@ export class WatchCache {
   /** Starts to load and resolves after the first load. Retries until `stop` is called. */
   async start(): Promise<void> {
     this.#bookmarkTimer = this.#clock.setTimer(BOOKMARK_EVERY_MS, () => this.#tendCaches());
+    await this.#loadWithRetries();
+  }
+
+  async #loadWithRetries(): Promise<void> {
     while (!this.#stopped) {
       try {
         await this.#load();
@@ -125,7 +129,7 @@ export class WatchCache {
     this.#watch?.close();
     this.#bookmarkTimer?.cancel();
     this.#progressTimer?.cancel();
-    for (const cache of this.#caches) cache.closeWatchers('stopped');
+    this.closeWatchers();
     for (const waiter of this.#waiters) waiter.resolve(false);
     this.#waiters.clear();
   }
@@ -187,12 +191,7 @@ export class WatchCache {
     let key = REGISTRY;
     let revision: number | undefined;
     for (;;) {
-      const page = await this.#store.range({
-        key,
-        rangeEnd,
-        limit: PAGE_KEYS,
-        ...(revision === undefined ? {} : { revision }),
-      });
+      const page = await this.#store.range({ key, rangeEnd, limit: PAGE_KEYS, revision });
       revision ??= page.revision;
       for (const stored of page.kvs) {
         if (this.#keys.find(stored.key) === undefined) {
@@ -257,13 +256,7 @@ export class WatchCache {
 
   async #reload(): Promise<void> {
     await this.#clock.sleep(RELOAD_PAUSE_MS);
-    if (this.#stopped) return;
-    try {
-      await this.#load();
-    } catch (error) {
-      this.#log.warn('failed to load the watch cache, retrying', { err: errorMessage(error) });
-      await this.#reload();
-    }
+    await this.#loadWithRetries();
   }
 
   #apply(event: StoreEvent): void {

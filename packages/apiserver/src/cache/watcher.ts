@@ -24,16 +24,14 @@ export interface EventSource {
 /** A watch that cannot begin at the requested revision: it sends one ERROR event and ends. */
 export class RefusedWatch implements EventSource {
   readonly ended = 'expired';
-  #events: OutEvent[];
+  readonly #events: OutEvent[];
 
   constructor(error: ApiError) {
     this.#events = [{ type: 'ERROR', status: error.status }];
   }
 
   take(): OutEvent[] {
-    const events = this.#events;
-    this.#events = [];
-    return events;
+    return this.#events.splice(0);
   }
 
   wait(): Promise<void> {
@@ -117,17 +115,13 @@ export class Watcher implements EventSource {
 
   take(): OutEvent[] {
     if (this.#initialAt < this.#initial.length) {
-      const until = Math.min(this.#initial.length, this.#initialAt + BATCH_EVENTS_MAX);
-      const batch: OutEvent[] = [];
-      for (; this.#initialAt < until; this.#initialAt++) {
-        const entry = this.#initial[this.#initialAt];
-        if (entry !== undefined) batch.push({ type: 'ADDED', entry });
-      }
+      const entries = this.#initial.slice(this.#initialAt, this.#initialAt + BATCH_EVENTS_MAX);
+      this.#initialAt += entries.length;
       if (this.#initialAt === this.#initial.length) {
         this.#initial = [];
         this.#initialAt = 0;
       }
-      return batch;
+      return entries.map((entry) => ({ type: 'ADDED', entry }));
     }
     const batch = this.#queue;
     this.#queue = [];

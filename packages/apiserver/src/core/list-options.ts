@@ -29,7 +29,7 @@ export function listOptions(query: URLSearchParams, verb: 'list' | 'watch'): Lis
   return {
     labelSelector: query.get('labelSelector') ?? '',
     fieldSelector: query.get('fieldSelector') ?? '',
-    version: versionRule(query, verb, { continueToken, sendInitialEvents, limit }),
+    version: versionRule(query, verb, limit > 0),
     limit,
     continueToken,
     allowWatchBookmarks: queryBoolean(query.get('allowWatchBookmarks')),
@@ -43,23 +43,15 @@ export function versionOfGet(query: URLSearchParams): VersionRule {
   return fromText(query.get('resourceVersion') ?? '');
 }
 
-function versionRule(
-  query: URLSearchParams,
-  verb: 'list' | 'watch',
-  {
-    continueToken,
-    sendInitialEvents,
-    limit,
-  }: Pick<ListOptions, 'continueToken' | 'sendInitialEvents' | 'limit'>,
-): VersionRule {
-  const isPage = limit > 0;
+function versionRule(query: URLSearchParams, verb: 'list' | 'watch', isPage: boolean): VersionRule {
   const text = query.get('resourceVersion') ?? '';
   const match = query.get('resourceVersionMatch') ?? '';
-  const hasContinue = continueToken !== undefined;
+  const hasContinue = Boolean(query.get('continue'));
+  const isStream = query.has('sendInitialEvents');
   const problems =
     verb === 'watch'
-      ? watchProblems(match, sendInitialEvents !== undefined, hasContinue)
-      : listProblems(match, text, sendInitialEvents !== undefined, hasContinue);
+      ? watchProblems(match, isStream, hasContinue)
+      : listProblems(match, text, isStream, hasContinue);
   if (problems.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', problems);
   if (verb === 'watch' || match === 'NotOlderThan') return fromText(text);
   if (match === 'Exact') return { type: 'exact', revision: revisionOf(text) };

@@ -4,7 +4,6 @@ import {
   type CustomResourceDefinitionCondition,
   type CustomResourceDefinitionNames,
   getCondition,
-  semanticEqual,
   setCondition,
 } from '@kubelab/api';
 import { caBundleProblem } from '../admission/webhooks/client-config.ts';
@@ -92,9 +91,4 @@ function withApproval(status: Status, crd: CustomResourceDefinition, now: string
   const isApproved = approval.reason === 'ApprovedAnnotation';
   const condition = { type: 'KubernetesAPIApprovalPolicyConformant', status: isApproved ? 'True' : 'False' };
   return withCondition(status, { ...condition, ...approval }, now);
-}
-
-/** Whether nothing is left to do until something changes. */
-export function isSettled(crd: CustomResourceDefinition, status: Status): boolean {
-  return semanticEqual(crd.status, status);
 }

@@ -3,7 +3,7 @@
  * definition. Every API server does all of this. Writes are conditional, so only the first one has an effect.
  * Reads: customresourcedefinitions and all custom objects (cache). Writes: customresourcedefinitions/status, deletions.
  */
-import { CustomResourceDefinition, ignoring, type KubeObject } from '@kubelab/api';
+import { CustomResourceDefinition, ignoring, type KubeObject, semanticEqual } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
@@ -11,7 +11,7 @@ import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { Change, Objects } from '../registry/objects.ts';
 import { served as servedBuiltIn } from '../registry/lookup.ts';
 import { Cleanup } from './cleanup.ts';
-import { conditionOf, isEstablished, isSettled, planStatus } from './conditions.ts';
+import { conditionOf, isEstablished, planStatus } from './conditions.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
 import type { Served } from './served.ts';
 import { servedKind } from './served-kind.ts';
@@ -176,10 +176,10 @@ export class CustomResources {
     const crd = this.#cache.get(name)?.object as CustomResourceDefinition | undefined;
     if (crd === undefined) return;
     if (crd.metadata.deletionTimestamp !== undefined) return this.#cleanup.request(name);
-    if (isSettled(crd, this.#statusOf(crd))) return;
+    if (semanticEqual(crd.status, this.#statusOf(crd))) return;
     await this.#update(name, (current) => {
       const status = this.#statusOf(current);
-      return isSettled(current, status)
+      return semanticEqual(current.status, status)
         ? { type: 'none' }
         : { type: 'put', object: { ...current, status } as KubeObject };
     });

@@ -7,22 +7,20 @@ import type { Schema } from './schema.ts';
 import { innerOf, rootPlace } from './schema-places.ts';
 import { validateDefinition } from './validate-definition.ts';
 
-export function definitionRules(): KindRules<CustomResourceDefinition> {
-  return {
-    applyDefaults,
-    firstStatus: () => ({ acceptedNames: { plural: '', kind: '' }, storedVersions: [] }),
-    prepareForCreate: rememberStorage,
-    prepareForUpdate: rememberStorage,
-    deletion: { mark: markDefinition },
-    warnings: (crd, old) => {
-      const before = unknownFormats(old);
-      return [...unknownFormats(crd)]
-        .filter((format) => !before.has(format))
-        .map((format) => `unrecognized format ${JSON.stringify(format)}`);
-    },
-    validate: validateDefinition,
-  };
-}
+const definitionRules: KindRules<CustomResourceDefinition> = {
+  applyDefaults,
+  firstStatus: () => ({ acceptedNames: { plural: '', kind: '' }, storedVersions: [] }),
+  prepareForCreate: rememberStorage,
+  prepareForUpdate: rememberStorage,
+  deletion: { mark: markDefinition },
+  warnings: (crd, old) => {
+    const before = unknownFormats(old);
+    return [...unknownFormats(crd)]
+      .filter((format) => !before.has(format))
+      .map((format) => `unrecognized format ${JSON.stringify(format)}`);
+  },
+  validate: validateDefinition,
+};
 
 /** Adds a finalizer, which the controller removes when all objects are deleted. */
 function markDefinition(crd: CustomResourceDefinition, deletionTimestamp: string): CustomResourceDefinition {
@@ -67,7 +65,7 @@ function rememberStorage(crd: CustomResourceDefinition): void {
 export function withOwnRules(resources: readonly ServedResource[]): readonly ServedResource[] {
   return resources.map((resource) =>
     qualifiedResource(resource) === qualifiedResource(CustomResourceDefinition)
-      ? { ...resource, rules: { ...resource.rules, ...definitionRules() } }
+      ? { ...resource, rules: { ...resource.rules, ...definitionRules } }
       : resource,
   );
 }

@@ -101,7 +101,7 @@ function compileRule(rule: ValidationRule, type: CelType | undefined): CompiledR
 }
 
 /** Whether this schema or a nested one has rules. */
-const hasRules = oncePer((schema: Schema): boolean => {
+export const hasRules = oncePer((schema: Schema): boolean => {
   if ((schema['x-kubernetes-validations'] ?? []).length > 0) return true;
   const parts = [...Object.values(schema.properties ?? {}), itemsOf(schema), valuesOf(schema)];
   return parts.some((part) => part !== undefined && hasRules(part));

@@ -32,14 +32,3 @@ export const indexPath = (path: string, index: number): string => `${path}[${ind
 export const keyPath = (path: string, key: string): string => `${path}[${key}]`;
 /** Upstream's text for the path of the whole object. */
 export const shownPath = (path: string): string => (path === '' ? '<nil>' : path);
-
-/** A schema and all nested schemas that describe a part of the value, with their paths in the definition. */
-export function* partsOf(schema: Schema, path: string): Generator<{ schema: Schema; path: string }> {
-  yield { schema, path };
-  for (const [name, property] of Object.entries(schema.properties ?? {})) {
-    yield* partsOf(property, `${path}.properties[${name}]`);
-  }
-  const [items, values] = [itemsOf(schema), valuesOf(schema)];
-  if (items !== undefined) yield* partsOf(items, `${path}.items`);
-  if (values !== undefined) yield* partsOf(values, `${path}.additionalProperties`);
-}

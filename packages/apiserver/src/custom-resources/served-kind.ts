@@ -24,8 +24,8 @@ import type { CallWebhook } from './conversion-webhook.ts';
 import { embeddedErrors } from './embedded.ts';
 import { parseJsonPath, textOf } from './json-path.ts';
 import { type Kind, openapiList, openapiSchema, selectableFieldsOf } from './openapi.ts';
-import { checkRules } from './rules.ts';
-import { itemsOf, type Json, partsOf, preservesUnknown, type Schema, shownPath, valuesOf } from './schema.ts';
+import { checkRules, hasRules } from './rules.ts';
+import { itemsOf, type Json, preservesUnknown, type Schema, shownPath, valuesOf } from './schema.ts';
 import { applySchemaDefaults, shape } from './shape.ts';
 import { duplicatesIn, validateValue } from './validate.ts';
 
@@ -142,16 +142,13 @@ type WithStatus = KubeObject & { status?: unknown };
 
 function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): KindRules {
   const hasStatus = version.subresources?.status !== undefined;
-  const hasRules = [...partsOf(schema, '')].some(
-    (part) => (part.schema['x-kubernetes-validations'] ?? []).length > 0,
-  );
   const validate: NonNullable<KindRules['validate']> = (object, old, _subresource, { warn }) => {
     const { metadata: _, ...rest } = object;
     const before: Json = { ...old };
     const found = validateValue(schema, { ...rest, metadata: {} }, '', old && { ...before, metadata: null });
     if (found.length === 0) found.push(...embeddedErrors(schema, rest, ''));
     found.push(...duplicatesIn(schema, rest, ''));
-    if (!hasRules) return found;
+    if (!hasRules(schema)) return found;
     // CEL rules can only be evaluated if all values match the schema's types.
     return [
       ...found,

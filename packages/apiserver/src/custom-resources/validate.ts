@@ -51,11 +51,12 @@ function checkType(schema: Schema, value: unknown, path: string): FieldError | u
   const found = typeOf(value);
   if (wanted.length === 0 || wanted.includes(found) || (found === 'integer' && wanted.includes('number')))
     return undefined;
-  return typeInvalid(
-    shownPath(path),
-    found,
-    `${path} in body must be of type ${wanted.join(',')}: ${JSON.stringify(found)}`,
-  );
+  return wrongType(path, wanted.join(','), found);
+}
+
+function wrongType(path: string, wanted: string, found: string): FieldError {
+  const detail = `${path} in body must be of type ${wanted}: ${JSON.stringify(found)}`;
+  return typeInvalid(shownPath(path), found, detail);
 }
 
 function* checkEnum(schema: Schema, value: unknown, path: string): Generator<FieldError> {
@@ -86,13 +87,7 @@ function* checkText(schema: Schema, value: string, path: string): Generator<Fiel
     yield wrong(`should be at least ${minLength} chars long`);
   if (pattern !== undefined && !compilePattern(pattern).matcher(value).find())
     yield wrong(`should match '${pattern}'`);
-  if (format !== undefined && formatError(format, value)) {
-    yield typeInvalid(
-      shownPath(path),
-      value,
-      `${path} in body must be of type ${format}: ${JSON.stringify(value)}`,
-    );
-  }
+  if (format !== undefined && formatError(format, value)) yield wrongType(path, format, value);
 }
 
 function* checkNumber(schema: Schema, value: number, path: string): Generator<FieldError> {
@@ -157,13 +152,9 @@ function* checkObject(
   const values = valuesOf(schema);
   for (const name of names) {
     const property = propertyOf(schema, name) ?? values;
-    if (property !== undefined)
-      yield* validateValue(
-        property,
-        ownValue(value, name),
-        childPath(path, name),
-        isObject(old) ? ownValue(old, name) : undefined,
-      );
+    if (property === undefined) continue;
+    const before = isObject(old) ? ownValue(old, name) : undefined;
+    yield* validateValue(property, ownValue(value, name), childPath(path, name), before);
   }
 }
 

@@ -162,9 +162,7 @@ class ConvertedWatch implements EventSource {
   }
 
   take(): OutEvent[] {
-    const events = this.#ready;
-    this.#ready = [];
-    return events;
+    return this.#ready.splice(0);
   }
 
   async wait(): Promise<void> {

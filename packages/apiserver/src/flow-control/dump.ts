@@ -25,24 +25,14 @@ export function dumpLevels(levels: readonly Level[]): string {
 }
 
 export function dumpQueues(levels: readonly Level[]): string {
+  const seatsOf = (requests: readonly RequestRecord[]) => requests.reduce((sum, { width }) => sum + width, 0);
   const rows = levels.flatMap((level) => {
     const executing = Map.groupBy(level.executing, ({ queueIndex }) => queueIndex);
     return level.queues.map(({ waiting, served }, index): Row => {
       const running = executing.get(index) ?? [];
-      const seats = (list: Iterable<{ readonly width: number }>) =>
-        [...list].reduce((sum, { width }) => sum + width, 0);
-      const wanted = seats(waiting);
-      return [
-        level.name,
-        index,
-        waiting.length,
-        running.length,
-        seats(running),
-        served,
-        wanted,
-        wanted,
-        wanted,
-      ];
+      const inUse = seatsOf(running);
+      const wanted = seatsOf(waiting.map(({ request }) => request));
+      return [level.name, index, waiting.length, running.length, inUse, served, wanted, wanted, wanted];
     });
   });
   return table(QUEUE_COLUMNS, rows);

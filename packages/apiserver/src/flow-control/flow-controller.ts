@@ -194,10 +194,8 @@ export class FlowController {
     const levels = new Map<string, Level>();
     for (const configuration of lookup.list(PriorityLevelConfiguration)) {
       const level = this.#levels.get(configuration.metadata.name);
-      const isSame = level !== undefined && this.#sources.get(level) === JSON.stringify(configuration.spec);
-      const next = isSame ? level : new Level(configuration);
-      if (!isSame) this.#sources.set(next, JSON.stringify(configuration.spec));
-      levels.set(next.name, next);
+      const isSame = level !== undefined && level.specText === JSON.stringify(configuration.spec);
+      levels.set(configuration.metadata.name, isSame ? level : new Level(configuration));
     }
     // Requests that are queued at a removed or changed level must not wait forever.
     for (const [name, level] of this.#levels) {
@@ -209,6 +207,4 @@ export class FlowController {
       level.nominal = Math.ceil((requestsMax * level.shares) / Math.max(1, sum));
     this.#levels = levels;
   }
-
-  readonly #sources = new WeakMap<Level, string>();
 }

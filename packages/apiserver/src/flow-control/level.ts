@@ -19,8 +19,6 @@ export interface RequestRecord {
 
 interface Waiting {
   readonly start: () => void;
-  /** Number of seats that it takes. */
-  readonly width: number;
   readonly request: RequestRecord;
 }
 
@@ -38,6 +36,8 @@ interface Queue {
 export class Level {
   readonly name: string;
   readonly uid: string;
+  /** The spec from which the level was made, to find out whether it has changed. */
+  readonly specText: string;
   /** Number of seats that are always available to the level. */
   nominal = 0;
   /** The share of seats that other levels may borrow. */
@@ -59,6 +59,7 @@ export class Level {
   constructor({ metadata, spec }: PriorityLevelConfiguration) {
     this.name = metadata.name;
     this.uid = metadata.uid;
+    this.specText = JSON.stringify(spec);
     this.isExempt = spec?.type === 'Exempt';
     const { limited, exempt } = spec ?? {};
     this.shares =
@@ -107,7 +108,6 @@ export class Level {
 
   /** Adds the request to the shortest queue of its flow; undefined if that is full. The returned function removes it again. */
   enqueue(request: RequestRecord, start: () => void): (() => void) | undefined {
-    const { width } = request;
     // Flows of several schemas may have the same user or namespace.
     const flow = `${request.schema}/${request.flow}`;
     const queue = this.#hand(flow).toSorted((a, b) => a.waiting.length - b.waiting.length)[0];
@@ -115,7 +115,7 @@ export class Level {
     // A queue that was empty gets no credit for the turns that it did not need.
     if (queue.waiting.length === 0) queue.served = Math.max(queue.served, this.#turn);
     request.queueIndex = queue.index;
-    const one: Waiting = { start, width, request };
+    const one: Waiting = { start, request };
     queue.waiting.push(one);
     this.waitingCount++;
     return () => {
@@ -133,13 +133,13 @@ export class Level {
     if (chosen === undefined || one === undefined) return undefined;
     this.waitingCount--;
     this.#turn = chosen.served;
-    chosen.served += one.width;
+    chosen.served += one.request.width;
     return one.start;
   }
 
   /** Number of seats that the next request takes. */
   get nextWidth(): number {
-    return this.#nextQueue()?.waiting[0]?.width ?? 1;
+    return this.#nextQueue()?.waiting[0]?.request.width ?? 1;
   }
 
   #nextQueue(): Queue | undefined {

@@ -84,15 +84,8 @@ export class GrpcListener {
 
   #request(
     call: CallInfo,
-    what: {
-      readonly method: string;
-      readonly path: string;
-      readonly query: URLSearchParams;
-      readonly contentType: string;
-      readonly body: Uint8Array;
-      readonly trace?: string | undefined;
-      readonly signal: AbortSignal;
-    },
+    what: Pick<ApiRequest, 'method' | 'path' | 'query' | 'signal'> &
+      Pick<CallRequest, 'contentType' | 'body' | 'trace'>,
   ): ApiRequest {
     const peer = this.#listener.peerAt(call.peer);
     if (peer === undefined) throw new RpcError(StatusCode.UNAVAILABLE, 'the connection is gone');

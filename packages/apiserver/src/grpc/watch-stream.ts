@@ -10,30 +10,26 @@ import { wholeBody } from '../core/large-body.ts';
 
 const WATCHES_PER_STREAM_MAX = 200;
 
+interface Deps {
+  readonly stream: KubeWatchStream;
+  readonly pipeline: Pipeline;
+  readonly clock: Clock;
+  readonly requestFor: (path: string, query: URLSearchParams, signal: AbortSignal) => ApiRequest;
+}
+
 /** All watches of one component on one stream. Each takes its events in batches, and waits while the stream is full. */
 export class WatchStreamServer {
-  readonly #stream: KubeWatchStream;
-  readonly #pipeline: Pipeline;
-  readonly #clock: Clock;
-  readonly #requestFor: (path: string, query: URLSearchParams, signal: AbortSignal) => ApiRequest;
+  readonly #deps: Deps;
   readonly #open = new Map<number, AbortController>();
 
-  constructor(deps: {
-    readonly stream: KubeWatchStream;
-    readonly pipeline: Pipeline;
-    readonly clock: Clock;
-    readonly requestFor: (path: string, query: URLSearchParams, signal: AbortSignal) => ApiRequest;
-  }) {
-    this.#stream = deps.stream;
-    this.#pipeline = deps.pipeline;
-    this.#clock = deps.clock;
-    this.#requestFor = deps.requestFor;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   /** Resolves when the client has disconnected, or when it has half-closed the stream and every watch has ended. */
   async serve(): Promise<void> {
-    this.#stream.onMessage((request) => this.#take(request));
-    await this.#stream.ended;
+    this.#deps.stream.onMessage((request) => this.#take(request));
+    await this.#deps.stream.ended;
     for (const watch of this.#open.values()) watch.abort(new Error('the client is gone'));
   }
 
@@ -43,7 +39,7 @@ export class WatchStreamServer {
         const refusal = errorBody(
           errors.badRequest(`watch ${start.id} cannot be opened: its id is in use, or there are too many`),
         );
-        this.#stream.write({ id: start.id, type: 'CLOSED', object: refusal.body });
+        this.#deps.stream.write({ id: start.id, type: 'CLOSED', object: refusal.body });
         return;
       }
       const gone = new AbortController();
@@ -57,21 +53,21 @@ export class WatchStreamServer {
   async #run(start: { id: number; path: string; query: string }, signal: AbortSignal): Promise<void> {
     const query = new URLSearchParams(start.query);
     query.set('watch', 'true');
-    const response = await this.#pipeline.handle(this.#requestFor(start.path, query, signal));
+    const response = await this.#deps.pipeline.handle(this.#deps.requestFor(start.path, query, signal));
     let last: Uint8Array = EMPTY_BYTES;
     if (response.kind === 'watch') await this.#pump(start.id, response, signal);
     else if (response.kind === 'body') last = wholeBody(response.body);
     this.#open.delete(start.id);
-    this.#stream.write({ id: start.id, type: 'CLOSED', object: last });
+    this.#deps.stream.write({ id: start.id, type: 'CLOSED', object: last });
   }
 
   #pump(id: number, response: WatchResponse, signal: AbortSignal): Promise<void> {
-    return pumpWatch(response, { clock: this.#clock, signal }, async (batch) => {
+    return pumpWatch(response, { clock: this.#deps.clock, signal }, async (batch) => {
       let hasRoom = true;
       for (const event of batch) {
-        hasRoom = this.#stream.write({ id, type: event.type, object: response.encoder.object(event) });
+        hasRoom = this.#deps.stream.write({ id, type: event.type, object: response.encoder.object(event) });
       }
-      if (!hasRoom && !signal.aborted) await this.#stream.drained();
+      if (!hasRoom && !signal.aborted) await this.#deps.stream.drained();
     });
   }
 }

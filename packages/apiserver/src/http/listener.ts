@@ -15,27 +15,21 @@ import type { Clock, Logger } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { valuesIn } from '../core/header-values.ts';
 import type { ApiRequest, Peer } from '../core/messages.ts';
+import type { TlsFiles } from '../grpc/tls-listener.ts';
 import type { Pipeline } from '../pipeline.ts';
 import { errorBody } from '../respond/body.ts';
 import { type Authorities, authoritiesOf, peerOfSocket } from './peer.ts';
 import { readBody } from './read-body.ts';
+import type { Upgraded } from './websocket.ts';
 import { type AnyResponse, writeResponse } from './write-response.ts';
 
 export interface RestListenerOptions {
   readonly pipeline: Pipeline;
-  readonly tls: {
-    readonly cert: string | Buffer;
-    readonly key: string | Buffer;
-    readonly clientCa: string | Buffer;
+  readonly tls: TlsFiles & {
     /** The CA of front proxies, which may specify a request's user. */
     readonly frontProxyCa?: string | Buffer | undefined;
   };
-  readonly upgrade: (
-    request: ApiRequest,
-    raw: IncomingMessage,
-    socket: Duplex,
-    head: Buffer,
-  ) => Promise<void>;
+  readonly upgrade: (request: ApiRequest, connection: Upgraded) => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -168,7 +162,7 @@ export class RestListener {
     socket.on('error', () => socket.destroy());
     const request: ApiRequest = { ...this.#request(raw, gone.signal), isUpgrade: true };
     try {
-      await this.#options.upgrade(request, raw, socket, head);
+      await this.#options.upgrade(request, { raw, socket, head });
     } catch (error) {
       refuseUpgrade(socket, this.#options.pipeline.refusal(error, request));
     }

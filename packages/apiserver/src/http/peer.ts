@@ -35,7 +35,7 @@ export function authoritiesOf(clientCa: string | Buffer, frontProxyCa: string | 
   return { clients: certificatesIn(clientCa), frontProxies: certificatesIn(frontProxyCa) };
 }
 
-function certificatesIn(pem: string | Buffer): X509Certificate[] {
+export function certificatesIn(pem: string | Buffer): X509Certificate[] {
   const blocks = pem.toString().match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => new X509Certificate(block));
 }

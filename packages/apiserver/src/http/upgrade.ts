@@ -1,5 +1,3 @@
-import type { IncomingMessage } from 'node:http';
-import type { Duplex } from 'node:stream';
 import { errors } from '@kubelab/api';
 import type { ApiRequest } from '../core/messages.ts';
 import { connectToKubelet, relay } from '../kubelet/upgrade.ts';
@@ -7,7 +5,7 @@ import { backendOf } from '../proxy/backend.ts';
 import { forwardUpgrade } from '../proxy/forward.ts';
 import type { Call } from '../registry/call.ts';
 import type { ApiServer } from '../server.ts';
-import { isLog, isWatch, logOverWebSocket, watchOverWebSocket } from './websocket.ts';
+import { isLog, isWatch, logOverWebSocket, type Upgraded, watchOverWebSocket } from './websocket.ts';
 
 const UPGRADED = new Set(['exec', 'attach', 'portforward']);
 
@@ -15,30 +13,26 @@ const UPGRADED = new Set(['exec', 'attach', 'portforward']);
  * Handles connection upgrades. They go through the same stages as other requests, and are then connected to the kubelet. Throws ApiError.
  */
 export function upgradeHandler(server: ApiServer) {
-  return async (request: ApiRequest, raw: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> => {
+  return async (request: ApiRequest, connection: Upgraded): Promise<void> => {
     const elsewhere = await server.pipeline.upgradeElsewhere(request);
     if (elsewhere !== undefined) {
-      relay({ socket, head }, elsewhere);
+      relay(connection, elsewhere);
       return;
     }
     if (isWatch(request)) {
       const { pipeline, objects } = server;
-      await watchOverWebSocket(request, { raw, socket, head }, { pipeline, clock: objects.clock });
+      await watchOverWebSocket(request, connection, { pipeline, clock: objects.clock });
       return;
     }
     if (isLog(request)) {
-      await logOverWebSocket(request, { raw, socket, head }, server.pipeline);
+      await logOverWebSocket(request, connection, server.pipeline);
       return;
     }
-    await server.pipeline.upgrade(request, (call) => connect(call, { raw, socket, head }, server));
+    await server.pipeline.upgrade(request, (call) => connect(call, connection, server));
   };
 }
 
-async function connect(
-  call: Call,
-  connection: { readonly raw: IncomingMessage; readonly socket: Duplex; readonly head: Buffer },
-  server: ApiServer,
-): Promise<void> {
+async function connect(call: Call, connection: Upgraded, server: ApiServer): Promise<void> {
   if (call.info.subresource === 'proxy') {
     // The kubelet serves exec over such a GET request, so it also needs the `create` permission.
     if (call.info.resource === 'nodes') await call.mayAlso('create');

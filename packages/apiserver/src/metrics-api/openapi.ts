@@ -26,7 +26,8 @@ export function defineMetrics(prefix: string, group: string, version: string): v
       schema: { type: 'object', ...schema(typeFields()), ...extension },
       uses,
     });
-    addDefinition(id, (): Definition => ({ ...EMPTY, name: id, id, gvk, openapi }));
+    const empty = { fields: new Map<string, never>(), required: new Set<string>(), mapType: undefined };
+    addDefinition(id, (): Definition => ({ ...empty, name: id, id, gvk, openapi }));
   };
   const measured = (description: string, more: Json) => (texts: Json) => ({
     description,
@@ -69,9 +70,3 @@ function typeFields(): Json {
     kind: described(kind, { type: 'string' }),
   };
 }
-
-const EMPTY = {
-  fields: new Map<string, never>(),
-  required: new Set<string>(),
-  mapType: undefined,
-};

@@ -13,7 +13,7 @@ import { remoteGroup, withRemoteGroups, withRemoteResources } from '../aggregati
 import { acceptedClauses } from '../core/media-type.ts';
 import type { ApiRequest, BodyResponse } from '../core/messages.ts';
 import type { Served } from '../custom-resources/served.ts';
-import { jsonBody } from '../respond/body.ts';
+import { body, jsonBody, withHeaders } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
 /** `/api`, `/apis` and the paths directly below: separate lists, or a single document for clients that accept it. */
@@ -40,7 +40,8 @@ export function discoveryRoutes(
   };
   const root = (base: 'core' | 'apis', plain: () => object) => (request: ApiRequest) => {
     const version = aggregatedVersion(request.headers['accept']);
-    return version === undefined ? withVary(jsonBody(200, plain())) : aggregated(base, version, request);
+    if (version === undefined) return withHeaders(jsonBody(200, plain()), { vary: 'Accept' });
+    return aggregated(base, version, request);
   };
   return [
     { path: '/api', handle: root('core', () => apiVersions(serverAddress())) },
@@ -64,7 +65,7 @@ export function discoveryRoutes(
 interface Aggregated {
   readonly contentType: string;
   readonly etag: string;
-  readonly body: Buffer;
+  readonly bytes: Buffer;
 }
 
 function aggregate(
@@ -75,22 +76,16 @@ function aggregate(
 ): Aggregated {
   const own = aggregatedDiscovery(base, version, served);
   const document = base === 'core' ? own : withRemoteResources(own, remote);
-  const body = Buffer.from(JSON.stringify(document));
-  const etag = `"${createHash('sha512').update(body).digest('hex').toUpperCase()}"`;
+  const bytes = Buffer.from(JSON.stringify(document));
+  const etag = `"${createHash('sha512').update(bytes).digest('hex').toUpperCase()}"`;
   const contentType = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
-  return { contentType, etag, body };
+  return { contentType, etag, bytes };
 }
 
-function conditional({ contentType, etag, body }: Aggregated, request: ApiRequest): BodyResponse {
-  const headers = { 'content-type': contentType, etag, vary: 'Accept', 'cache-control': 'public' };
+function conditional({ contentType, etag, bytes }: Aggregated, request: ApiRequest): BodyResponse {
   const isKnown = request.headers['if-none-match'] === etag;
-  return {
-    kind: 'body',
-    code: isKnown ? 304 : 200,
-    headers,
-    body: isKnown ? Buffer.alloc(0) : body,
-    warnings: [],
-  };
+  const response = isKnown ? body(304, contentType, Buffer.alloc(0)) : body(200, contentType, bytes);
+  return withHeaders(response, { etag, vary: 'Accept', 'cache-control': 'public' });
 }
 
 function belowApis(
@@ -110,10 +105,6 @@ function listOf(apiVersion: string, served: readonly ServedResource[]): BodyResp
   const list = apiResourceList(apiVersion, served);
   if (list === undefined) throw errors.noSuchPath();
   return jsonBody(200, list);
-}
-
-function withVary(response: BodyResponse): BodyResponse {
-  return { ...response, headers: { ...response.headers, vary: 'Accept' } };
 }
 
 /** The first supported format decides. Plain JSON means the separate lists. */

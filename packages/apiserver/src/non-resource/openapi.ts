@@ -7,7 +7,7 @@ import type { OpenapiIndex, RemoteDocument } from '@kubelab/api/server';
 import type { Aggregator } from '../aggregation/aggregator.ts';
 import type { BodyResponse } from '../core/messages.ts';
 import type { Served } from '../custom-resources/served.ts';
-import { body, jsonBody } from '../respond/body.ts';
+import { body, jsonBody, withHeaders } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
 const IMMUTABLE_SECONDS = 31_536_000;
@@ -28,11 +28,8 @@ export function openapiRoutes(
         const isProtobuf = headers.accept?.replace('v2@v1', 'v2.v1').includes(V2_PROTOBUF) === true;
         const form = isProtobuf ? 'protobuf' : 'json';
         const contentType = isProtobuf ? V2_PROTOBUF : 'application/json';
-        const answer = (code: number, etag: string, bytes: Buffer, encoding = {}): BodyResponse => {
-          const response = body(code, contentType, bytes);
-          const caching = { etag, vary: 'Accept-Encoding, Accept' };
-          return { ...response, headers: { ...response.headers, ...caching, ...encoding } };
-        };
+        const answer = (code: number, etag: string, bytes: Buffer, encoding = {}): BodyResponse =>
+          withHeaders(body(code, contentType, bytes), { etag, vary: 'Accept-Encoding, Accept', ...encoding });
         const isZipped = headers['accept-encoding']?.includes('gzip') === true;
         const known = documents.get(form);
         if (known !== undefined && headers['if-none-match'] === known.etag)
@@ -58,20 +55,16 @@ export function openapiRoutes(
         const { openapiV3Hash, openapiV3Index, writeOpenapiV3 } = await import('@kubelab/api/server');
         if (info.path === '/openapi/v3') {
           const index = jsonBody(200, withRemoteDocuments(openapiV3Index(served.all), aggregator));
-          const tag = `"${await digest(index.body)}"`;
-          const headers = { ...index.headers, etag: tag };
-          if (request.headers['if-none-match'] === tag)
-            return { ...index, headers, code: 304, body: NOTHING };
-          return { ...index, headers };
+          const etag = `"${await digest(index.body)}"`;
+          const isKnown = request.headers['if-none-match'] === etag;
+          return withHeaders(isKnown ? { ...index, code: 304, body: NOTHING } : index, { etag });
         }
         const path = info.path.slice('/openapi/v3/'.length);
         const converted = aggregator.convertedDocument(path);
         if (converted !== undefined) return body(200, 'application/json', Buffer.from(converted));
         let hash = openapiV3Hash(path, served.all);
-        if (request.headers['if-none-match'] === `"${hash}"`) {
-          const { headers, ...rest } = body(304, 'application/json', NOTHING);
-          return { ...rest, headers: { ...headers, etag: `"${hash}"`, vary: 'Accept' } };
-        }
+        if (request.headers['if-none-match'] === `"${hash}"`)
+          return withHeaders(body(304, 'application/json', NOTHING), { etag: `"${hash}"`, vary: 'Accept' });
         const document = await written(served, (all) => {
           hash = openapiV3Hash(path, all);
           return writeOpenapiV3(path, all);
@@ -83,7 +76,7 @@ export function openapiRoutes(
         const isPinned = request.query.get('hash') === hash;
         const expires = new Date(clock.now() + IMMUTABLE_SECONDS * 1000).toUTCString();
         const caching = isPinned ? { 'cache-control': 'public, immutable', expires } : {};
-        return { ...response, headers: { ...response.headers, etag, vary: 'Accept', ...caching } };
+        return withHeaders(response, { etag, vary: 'Accept', ...caching });
       },
     },
   ];

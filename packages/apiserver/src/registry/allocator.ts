@@ -1,6 +1,6 @@
 import type { KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
-import type { ClaimTakenError, RelatedKeys } from './objects.ts';
+import { ClaimTakenError, type RelatedKeys } from './objects.ts';
 
 /**
  * Assigns values that must be unique in the store: a Service's addresses and node ports. They are reserved in the transaction that stores
@@ -23,7 +23,6 @@ export async function withAllocation<T>(
   allocator: Allocator | undefined,
   asked: () => KubeObject,
   run: (allocate: (object: KubeObject, old: KubeObject | undefined) => RelatedKeys | undefined) => Promise<T>,
-  isClaimTaken: (error: unknown) => error is ClaimTakenError,
 ): Promise<T> {
   if (allocator === undefined) return run(() => undefined);
   const avoid = new Set<string>();
@@ -31,7 +30,7 @@ export async function withAllocation<T>(
     try {
       return await run((object, old) => allocator.allocate(object, old, avoid));
     } catch (error) {
-      if (!isClaimTaken(error)) throw error;
+      if (!(error instanceof ClaimTakenError)) throw error;
       const refusal = allocator.refusal(asked(), error);
       if (refusal !== undefined || avoid.size >= ATTEMPTS_MAX) throw refusal ?? error;
       avoid.add(error.key);

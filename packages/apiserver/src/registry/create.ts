@@ -7,14 +7,14 @@ import {
   validate,
   warningsFor,
 } from '@kubelab/api/server';
-import { type Random, randomSuffix, rfc3339 } from '@kubelab/component-base';
+import { randomSuffix, rfc3339 } from '@kubelab/component-base';
 import type { Attributes } from '../admission/plugin.ts';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
 import type { Outcome } from '../core/messages.ts';
 import { withAllocation } from './allocator.ts';
 import { isDryRun, objectOfBody } from './body.ts';
 import type { Call } from './call.ts';
-import { AmendmentConflictError, ClaimTakenError, type RelatedKeys, withAmendments } from './objects.ts';
+import { AmendmentConflictError, type RelatedKeys, withAmendments } from './objects.ts';
 import { takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
 import type { Registry } from './registry.ts';
 
@@ -121,7 +121,6 @@ function withClaims(
     () => asked,
     // Each attempt starts with the original object, without the values chosen before.
     (allocate) => write(allocate(Object.assign(object, structuredClone(asked)), undefined)),
-    (error) => error instanceof ClaimTakenError,
   );
 }
 
@@ -153,18 +152,12 @@ async function createCharged(
   object: KubeObject,
   claims: RelatedKeys | undefined,
 ): Promise<CacheEntry> {
-  const { resource } = attributes;
+  const { resource, tracer } = attributes;
   const key = keyOf(resource, object);
   for (let attempt = 1; ; attempt++) {
     const charge = await admission.charge(attributes);
     try {
-      return await objects.create(
-        resource,
-        key,
-        object,
-        withAmendments(claims, charge?.amend),
-        attributes.tracer,
-      );
+      return await objects.create(resource, key, object, withAmendments(claims, charge?.amend), tracer);
     } catch (error) {
       if (!(error instanceof AmendmentConflictError)) throw error;
       if (attempt === CHARGE_ATTEMPTS_MAX) throw errors.conflict(resource, attributes.name);
@@ -254,13 +247,9 @@ function wrongNamespace(): ApiError {
 
 function giveIdentity({ objects }: Registry, { metadata }: KubeObject): void {
   if (!metadata.name && metadata.generateName)
-    metadata.name = generateName(metadata.generateName, objects.random);
+    metadata.name = metadata.generateName.slice(0, GENERATED_BASE_MAX) + randomSuffix(objects.random);
   metadata.uid = objects.random.uuid();
   metadata.creationTimestamp = rfc3339(objects.clock.now());
-}
-
-function generateName(base: string, random: Random): string {
-  return base.slice(0, GENERATED_BASE_MAX) + randomSuffix(random);
 }
 
 /** Adds the warnings about a valid object to the response: those of Kubernetes, then those about fields that kubelab does not implement. */

@@ -10,7 +10,7 @@ import { entryAs, isStoredInOldVersion, toStored } from '../custom-resources/vie
 import {
   type KeyValue,
   type LeaseId,
-  type RangeResult,
+  type RangeRequest,
   type Store,
   StoreError,
   type StoreOp,
@@ -161,16 +161,12 @@ export class Objects {
   /** Reads an old revision directly from the store. Keys are `namespace/name`. */
   async rangeAt(
     resource: ServedResource,
-    range: { readonly from: string; readonly to: string; readonly revision: number; readonly limit?: number },
+    range: { readonly from: string; readonly to: string } & Pick<RangeRequest, 'revision' | 'limit'>,
   ): Promise<{ readonly entries: CacheEntry[]; readonly count: number }> {
-    const result: RangeResult = await this.#store.range({
-      key: `${resource.storagePrefix}/${range.from}`,
-      rangeEnd: `${resource.storagePrefix}/${range.to}`,
-      revision: range.revision,
-      ...(range.limit === undefined ? {} : { limit: range.limit }),
-    });
-    const start = resource.storagePrefix.length + 1;
-    const entries = result.kvs.map((kv) => entryOf(kv.key.slice(start), kv, 'ADDED'));
+    const { from, to, revision, limit } = range;
+    const prefix = `${resource.storagePrefix}/`;
+    const result = await this.#store.range({ key: prefix + from, rangeEnd: prefix + to, revision, limit });
+    const entries = result.kvs.map((kv) => entryOf(kv.key.slice(prefix.length), kv, 'ADDED'));
     return { entries, count: result.count };
   }
 
@@ -202,7 +198,7 @@ export class Objects {
       throw new ClaimTakenError(claim.key);
     }
     onStored?.(result.revision);
-    return this.#written(resource, key, { revision: result.revision, value, type: 'ADDED' });
+    return this.#written(resource, key, result.revision, value, 'ADDED');
   }
 
   /** Throws ClaimTakenError if `create` or `update` would. For dry runs, which claim nothing. */
@@ -317,8 +313,7 @@ export class Objects {
     // #endregion
     if (result.succeeded) {
       if (value !== undefined) {
-        const entry = this.#written(resource, key, { revision: result.revision, value, type: 'MODIFIED' });
-        return { type: 'put', entry };
+        return { type: 'put', entry: this.#written(resource, key, result.revision, value, 'MODIFIED') };
       }
       if (current === undefined) throw errors.notFound(resource, nameOf(key));
       return { type: 'delete', entry: current.atRevision(result.revision, 'DELETED') };
@@ -328,20 +323,16 @@ export class Objects {
       const index = taken.findIndex((kv) => kv !== undefined);
       if (index >= 0) throw new ClaimTakenError(claims[index]?.key ?? storeKey);
     }
-    return {
-      current: found === undefined ? undefined : entryOf(key, found, 'MODIFIED'),
-    };
+    return { current: found && entryOf(key, found, 'MODIFIED') };
   }
 
   /** The entry of a successful write. The cache already has it if etcd's watch event arrived before the reply. */
   #written(
     resource: ServedResource,
     key: string,
-    {
-      revision,
-      value,
-      type,
-    }: { readonly revision: number; readonly value: Uint8Array; readonly type: WatchEventType },
+    revision: number,
+    value: Uint8Array,
+    type: WatchEventType,
   ): CacheEntry {
     const cache = this.#caches.get(resource.storagePrefix);
     if (cache !== undefined && revision > this.cache.revision)

@@ -128,12 +128,7 @@ async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Ou
     if (isCached()) return await pageNow(call, objects, at);
     // One entry more than requested shows where the next page starts. With a selector, everything has to be read.
     const limit = options.limit > 0 && !selection.isNarrowed ? options.limit + 1 : undefined;
-    const { entries, count } = await objects.rangeAt(call.resource, {
-      from: start,
-      to,
-      revision,
-      ...(limit === undefined ? {} : { limit }),
-    });
+    const { entries, count } = await objects.rangeAt(call.resource, { from: start, to, revision, limit });
     const found = entries.filter((entry) => selection.matches(entry));
     const outcome = page(await selectedViews(call, selection, found), at);
     if (outcome.kind !== 'list' || outcome.meta.remainingItemCount === undefined) return outcome;

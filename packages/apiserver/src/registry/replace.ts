@@ -15,14 +15,7 @@ import { isDryRun } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
 import { addWarnings, attributesOf, refuseInvalid } from './create.ts';
 import { refuseDeletionMarks } from './identity.ts';
-import {
-  type Change,
-  ClaimTakenError,
-  isOutdated,
-  type RelatedKeys,
-  settled,
-  withAmendments,
-} from './objects.ts';
+import { type Change, isOutdated, type RelatedKeys, settled, withAmendments } from './objects.ts';
 import { ownersAfterUpdate, takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
 import type { Registry } from './registry.ts';
 
@@ -38,7 +31,7 @@ export async function replace(
   registry: Registry,
   make: Make,
   tracking: Tracking = 'updated',
-): Promise<Outcome> {
+): Promise<Extract<Outcome, { kind: 'entry' }>> {
   const allocator =
     call.subresource === undefined
       ? registry.allocators.find((candidate) => candidate.handles(call.resource))
@@ -72,7 +65,6 @@ export async function replace(
         if (!dryRun) return change;
         return { type: 'none' };
       }),
-    (error) => error instanceof ClaimTakenError,
   );
   return { kind: 'entry', code: 200, entry: answer ?? changed.entry };
 }
@@ -134,11 +126,7 @@ function releaseOf(call: Call, registry: Registry, object: KubeObject): RelatedK
 function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry): void {
   const { resource, info } = call;
   const { resourceVersion, uid } = object.metadata;
-  if (
-    resourceVersion !== undefined &&
-    resourceVersion !== '' &&
-    resourceVersion !== String(current.revision)
-  ) {
+  if (resourceVersion && resourceVersion !== String(current.revision)) {
     const refusal = errors.conflict(resource, info.name);
     // Versions only increase, so one that is older than the cache's is certainly outdated.
     throw Number(resourceVersion) < current.revision ? settled(refusal) : refusal;

@@ -30,6 +30,9 @@ export function jsonBody(
 export function errorBody(error: ApiError, warnings: readonly string[] = []): BodyResponse {
   const response = jsonBody(error.code, error.status, { warnings });
   const retryAfter = error.retryAfterSeconds;
-  if (retryAfter === undefined) return response;
-  return { ...response, headers: { ...response.headers, 'retry-after': String(retryAfter) } };
+  return retryAfter === undefined ? response : withHeaders(response, { 'retry-after': String(retryAfter) });
+}
+
+export function withHeaders(response: BodyResponse, headers: BodyResponse['headers']): BodyResponse {
+  return { ...response, headers: { ...response.headers, ...headers } };
 }

@@ -1,8 +1,9 @@
 import { errors, type KubeObject } from '@kubelab/api';
+import { tableOf } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import { bodyOfParts, type LargeBody } from '../core/large-body.ts';
 import type { Negotiated } from '../core/media-type.ts';
-import type { ApiResponse, ListMeta, Outcome } from '../core/messages.ts';
+import type { AnyBodyResponse, ApiResponse, ListMeta, Outcome } from '../core/messages.ts';
 import { body, jsonBody } from './body.ts';
 import { includeObjectOf, metadataList, partialMetadata, type Projection } from './projection.ts';
 import { asProtobuf, protobufEntry, protobufList } from './protobuf.ts';
@@ -23,57 +24,48 @@ export async function respond(
         warnings,
         watcher: outcome.watcher,
         timeoutMs: outcome.timeoutMs,
-        encoder: await watchEncoder(projection),
+        encoder: watchEncoder(projection),
       };
     case 'stream':
       return { ...outcome, warnings };
     case 'entry':
-      return respondEntry(outcome.entry, outcome.code, projection, warnings);
+      return { ...(await respondEntry(outcome.entry, outcome.code, projection)), warnings };
     case 'object':
-      return respondObject(outcome, projection, warnings);
+      return { ...(await respondObject(outcome, projection)), warnings };
     case 'list':
-      return respondList(outcome.entries, outcome.meta, projection, warnings);
+      return { ...(await respondList(outcome.entries, outcome.meta, projection)), warnings };
   }
 }
 
 async function respondObject(
   { code, object, printer }: Extract<Outcome, { kind: 'object' }>,
   projection: Projection,
-  warnings: readonly string[],
-): Promise<ApiResponse> {
+): Promise<AnyBodyResponse> {
   const { output, resource, query, nowMs } = projection;
-  if (printer === undefined || output.as !== 'table') return text(code, object, projection, warnings);
-  const { tableOf } = await import('@kubelab/api/server');
+  if (printer === undefined || output.as !== 'table') return text(code, object, projection);
   const options = { includeObject: includeObjectOf(query), nowMs: nowMs() };
   const made = tableOf({ ...resource, rules: { printer } }, [object as KubeObject], options);
-  return text(code, { ...made, apiVersion: `meta.k8s.io/${output.version}` }, projection, warnings);
+  return text(code, { ...made, apiVersion: `meta.k8s.io/${output.version}` }, projection);
 }
 
 async function respondEntry(
   entry: CacheEntry,
   code: number,
   projection: Projection,
-  warnings: readonly string[],
-): Promise<ApiResponse> {
+): Promise<AnyBodyResponse> {
   const { output } = projection;
   if (output.isOfList === true)
     throw errors.notAcceptable(['application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io']);
-  if (output.format === 'protobuf')
-    return body(code, output.contentType, protobufEntry(entry, projection), warnings);
+  if (output.format === 'protobuf') return body(code, output.contentType, protobufEntry(entry, projection));
   switch (output.as) {
     case 'object':
-      if (isPlainJson(projection))
-        return body(code, output.contentType, oneBuffer(bytesFor(entry, projection)), warnings);
-      return text(code, objectFor(entry, projection), projection, warnings);
+      if (output.format === 'json')
+        return body(code, output.contentType, oneBuffer(bytesFor(entry, projection)));
+      return text(code, objectFor(entry, projection), projection);
     case 'metadata':
-      return text(code, partialMetadata(objectFor(entry, projection), output.version), projection, warnings);
+      return text(code, partialMetadata(objectFor(entry, projection), output.version), projection);
     case 'table':
-      return text(
-        code,
-        await table([entry], { resourceVersion: String(entry.revision) }, projection),
-        projection,
-        warnings,
-      );
+      return text(code, table([entry], { resourceVersion: String(entry.revision) }, projection), projection);
   }
 }
 
@@ -81,57 +73,36 @@ async function respondList(
   entries: readonly CacheEntry[],
   meta: ListMeta,
   projection: Projection,
-  warnings: readonly string[],
-): Promise<ApiResponse> {
+): Promise<AnyBodyResponse> {
   const { output, resource } = projection;
-  const { apiVersion } = resource;
-  const kind = `${resource.kind}List`;
+  const head = { kind: `${resource.kind}List`, apiVersion: resource.apiVersion, metadata: meta };
   if (output.format === 'protobuf')
-    return body(200, output.contentType, await protobufList(entries, meta, projection), warnings);
+    return body(200, output.contentType, await protobufList(entries, meta, projection));
   switch (output.as) {
-    case 'object':
-      if (isPlainJson(projection))
-        return body(
-          200,
-          output.contentType,
-          listBytes({ kind, apiVersion, meta }, entries, projection),
-          warnings,
-        );
-      return text(
-        200,
-        {
-          kind,
-          apiVersion,
-          metadata: meta,
-          items: entries.map((entry) => {
-            const object = objectFor(entry, projection);
-            return hasTypedItems(projection) ? object : { ...object, kind: undefined, apiVersion: undefined };
-          }),
-        },
-        projection,
-        warnings,
-      );
+    case 'object': {
+      if (output.format === 'json')
+        return body(200, output.contentType, listBytes(head, entries, projection));
+      const items = entries.map((entry) => {
+        const object = objectFor(entry, projection);
+        return hasTypedItems(projection) ? object : { ...object, kind: undefined, apiVersion: undefined };
+      });
+      return text(200, { ...head, items }, projection);
+    }
     case 'metadata': {
       const objects = entries.map((entry) => objectFor(entry, projection));
-      return text(200, metadataList(objects, meta, output.version), projection, warnings);
+      return text(200, metadataList(objects, meta, output.version), projection);
     }
     case 'table':
-      return text(200, await table(entries, meta, projection), projection, warnings);
+      return text(200, table(entries, meta, projection), projection);
   }
 }
 
 /** The JSON of a list is assembled from the bytes of its objects. */
-function listBytes(
-  head: { kind: string; apiVersion: string; meta: ListMeta },
-  entries: readonly CacheEntry[],
-  projection: Projection,
-): Buffer | LargeBody {
-  const { kind, apiVersion, meta } = head;
-  const parts: Uint8Array[] = [
-    Buffer.from(`${JSON.stringify({ kind, apiVersion, metadata: meta }).slice(0, -1)},"items":[`),
-  ];
+function listBytes(head: object, entries: readonly CacheEntry[], projection: Projection): Buffer | LargeBody {
+  const { kind, apiVersion } = projection.resource;
+  const parts: Uint8Array[] = [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"items":[`)];
   const isTyped = hasTypedItems(projection);
-  const typeLength = JSON.stringify({ kind: projection.resource.kind, apiVersion }).length;
+  const typeLength = JSON.stringify({ kind, apiVersion }).length;
   for (const [index, entry] of entries.entries()) {
     if (!isTyped) parts.push(index > 0 ? NEXT_ITEM : FIRST_ITEM, ...entry.untypedBytes(typeLength));
     else if (index > 0) parts.push(COMMA, ...bytesFor(entry, projection));
@@ -164,12 +135,7 @@ const FIRST_ITEM = Buffer.from('{');
 const NEXT_ITEM = Buffer.from(',{');
 const LIST_END = Buffer.from(']}');
 
-async function table(
-  entries: readonly CacheEntry[],
-  meta: ListMeta,
-  projection: Projection,
-): Promise<object> {
-  const { tableOf } = await import('@kubelab/api/server');
+function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Projection): object {
   const includeObject = includeObjectOf(projection.query);
   // If rows only contain metadata, managed fields are left out, because they would be most of the table.
   const objects: KubeObject[] = entries.map((entry) =>
@@ -183,23 +149,14 @@ async function table(
   return { ...made, apiVersion: `meta.k8s.io/${projection.output.version}` };
 }
 
-function isPlainJson({ output }: Projection): boolean {
-  return output.format === 'json';
-}
-
-async function text(
-  code: number,
-  object: object,
-  { output }: Projection,
-  warnings: readonly string[],
-): Promise<ApiResponse> {
+async function text(code: number, object: object, { output }: Projection): Promise<AnyBodyResponse> {
   if (output.format === 'yaml') {
     const { stringify } = await import('yaml');
     // Kubernetes clients read YAML 1.1, in which an unquoted `yes` is a boolean.
-    return body(code, 'application/yaml', Buffer.from(stringify(object, { compat: 'yaml-1.1' })), warnings);
+    return body(code, 'application/yaml', Buffer.from(stringify(object, { compat: 'yaml-1.1' })));
   }
-  if (output.format === 'protobuf') return asProtobuf(jsonBody(code, object, { warnings }));
-  return jsonBody(code, object, { warnings, contentType: typeFor(object, output) });
+  if (output.format === 'protobuf') return asProtobuf(jsonBody(code, object));
+  return jsonBody(code, object, { contentType: typeFor(object, output) });
 }
 
 /** A Status has no other projections. */

@@ -1,4 +1,4 @@
-import { encodeProtobuf, protobufBody, protobufOf, protobufWatchFrame } from '@kubelab/api/server';
+import { encodeProtobuf, protobufBody, protobufOf, protobufWatchFrame, tableOf } from '@kubelab/api/server';
 import { must } from '@kubelab/component-base';
 import type { OutEvent } from '../cache/watcher.ts';
 import type { WatchEncoder } from '../core/messages.ts';
@@ -15,9 +15,9 @@ type Change = Exclude<OutEvent, { type: 'ERROR' }>;
 const frames = new WeakMap<OutEvent, Map<string, Uint8Array>>();
 
 /** Creates the encoder for a watch. Errors are a Status, whatever the format of the objects. */
-export async function watchEncoder(projection: Projection): Promise<WatchEncoder> {
+export function watchEncoder(projection: Projection): WatchEncoder {
   const { format, as, version } = projection.output;
-  const encoder = format === 'protobuf' ? protobufEncoder(projection) : await jsonEncoder(projection);
+  const encoder = format === 'protobuf' ? protobufEncoder(projection) : jsonEncoder(projection);
   // A table depends on the watch's query, and on whether it has sent the columns.
   if (as === 'table') return encoder;
   const form = [format, as, version, projection.resource.schema, projection.omitsManagedFields].join();
@@ -32,8 +32,8 @@ function sharedFrame(event: OutEvent, form: string, encoder: WatchEncoder): Uint
   return frame;
 }
 
-async function jsonEncoder(projection: Projection): Promise<WatchEncoder> {
-  const changes = await changeEncoder(projection);
+function jsonEncoder(projection: Projection): WatchEncoder {
+  const changes = changeEncoder(projection);
   return {
     frame: (event) => (event.type === 'ERROR' ? frameOf(event.type, event.status) : changes.frame(event)),
     object: (event) => (event.type === 'ERROR' ? json(event.status) : changes.object(event)),
@@ -56,7 +56,7 @@ interface ChangeEncoder {
 }
 
 /** For plain JSON, the entries' own bytes are used. */
-async function changeEncoder(projection: Projection): Promise<ChangeEncoder> {
+function changeEncoder(projection: Projection): ChangeEncoder {
   const { output, resource } = projection;
   if (output.format === 'json' && output.as === 'object') {
     const { kind, apiVersion } = resource;
@@ -75,7 +75,7 @@ async function changeEncoder(projection: Projection): Promise<ChangeEncoder> {
             : Buffer.concat(event.entry.wholeBytes),
     };
   }
-  const project = output.as === 'table' ? await tableProjection(projection) : metadataProjection(projection);
+  const project = output.as === 'table' ? tableProjection(projection) : metadataProjection(projection);
   return {
     frame: (event) => frameOf(event.type, project(event)),
     object: (event) => json(project(event)),
@@ -96,13 +96,7 @@ function metadataProjection({ output }: Projection): (event: Change) => object {
 }
 
 /** Each event contains a table with one row; only the first one has the columns. */
-async function tableProjection({
-  resource,
-  query,
-  output,
-  nowMs,
-}: Projection): Promise<(event: Change) => object> {
-  const { tableOf } = await import('@kubelab/api/server');
+function tableProjection({ resource, query, output, nowMs }: Projection): (event: Change) => object {
   const includeObject = includeObjectOf(query);
   const apiVersion = `meta.k8s.io/${output.version}`;
   let hasColumns = false;

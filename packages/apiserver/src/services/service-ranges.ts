@@ -1,4 +1,4 @@
-import { ServiceCIDR } from '@kubelab/api';
+import { isConditionTrue, ServiceCIDR } from '@kubelab/api';
 import { attempt, oncePer, type Random } from '@kubelab/component-base';
 import { type IpFamily, splitList } from '@kubelab/component-base/ip';
 import type { Lookup } from '../registry/lookup.ts';
@@ -47,10 +47,8 @@ export class ServiceRanges {
   #all(family?: IpFamily): IpRange[] {
     const ranges = new Map(this.own.map((range) => [range.text, range]));
     for (const object of this.#lookup.list(ServiceCIDR)) {
-      const isReady = object.status?.conditions?.some(
-        ({ type, status }) => type === 'Ready' && status === 'True',
-      );
-      if (isReady !== true || object.metadata.deletionTimestamp !== undefined) continue;
+      const isReady = isConditionTrue(object.status?.conditions, 'Ready');
+      if (!isReady || object.metadata.deletionTimestamp !== undefined) continue;
       for (const range of rangesOf(object)) if (!ranges.has(range.text)) ranges.set(range.text, range);
     }
     return [...ranges.values()].filter((range) => family === undefined || range.family === family);

@@ -5,7 +5,7 @@
  * - It regards a certificate as self-signed if subject and issuer are equal, even if both are empty.
  * - It accepts the common name of a certificate without subjectAltName, which Go rejects.
  */
-import { X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
   checkServerIdentity,
@@ -14,10 +14,10 @@ import {
   type PeerCertificate,
   type TLSSocket,
 } from 'node:tls';
+import { certificatesIn } from '../http/peer.ts';
 
 const SELF_SIGNED = 'DEPTH_ZERO_SELF_SIGNED_CERT';
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** Resolves with a connection whose server has proved its identity, unless `rejectUnauthorized` is false. */
 export function connectTrusted(options: ConnectionOptions, nowMs: () => number): Promise<TLSSocket> {
@@ -61,7 +61,8 @@ function sameSubjectFailure(
   nowMs: number,
 ): string | undefined {
   if (peer === undefined) return SELF_SIGNED;
-  const authority = authoritiesOf(ca).find(
+  const authorities = [ca ?? []].flat().flatMap(certificatesIn);
+  const authority = authorities.find(
     (one) => one.ca && one.subject === peer.issuer && peer.verify(one.publicKey),
   );
   if (authority === undefined) return SELF_SIGNED;
@@ -70,11 +71,6 @@ function sameSubjectFailure(
     if (nowMs > validToDate.getTime()) return 'CERT_HAS_EXPIRED';
   }
   return undefined;
-}
-
-function authoritiesOf(ca: ConnectionOptions['ca']): X509Certificate[] {
-  const texts = [ca ?? []].flat().flatMap((part) => String(part).match(CERTIFICATE) ?? []);
-  return texts.map((text) => new X509Certificate(text));
 }
 
 /** Returns Go's error for a certificate that names another host. */

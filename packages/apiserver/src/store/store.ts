@@ -28,8 +28,8 @@ export interface KeyValue {
 export interface RangeRequest {
   readonly key: string;
   readonly rangeEnd?: string;
-  readonly limit?: number;
-  readonly revision?: number;
+  readonly limit?: number | undefined;
+  readonly revision?: number | undefined;
   readonly countOnly?: boolean;
 }
 

@@ -73,14 +73,13 @@ async function applyScale(call: Call, registry: Registry, patch: unknown): Promi
   if (spec?.replicas !== undefined) scaleRulesOf(resource).write(wanted, spec.replicas);
   const main: Call = { ...call, subresource: undefined, ownedThrough: 'scale' };
   const options = applyOptions(main, registry);
-  const outcome = await replace(
+  const { entry } = await replace(
     main,
     withScaleAdmission(registry, resource),
     (_, current) => applyServerSide(resource, current.whole(), wanted, options).object,
     'applied',
   );
-  if (outcome.kind !== 'entry') throw errors.internalError('an object was expected');
-  return answer(outcome.entry, resource);
+  return answer(entry, resource);
 }
 
 /** Passes the Scale to webhooks and policies. */
@@ -106,7 +105,7 @@ async function rescale(
 ): Promise<Outcome> {
   // The write is treated as one of the object itself, with all its rules.
   const main: Call = { ...call, subresource: undefined, ownedThrough: 'scale' };
-  const outcome = await replace(main, withScaleAdmission(registry, call.resource), (old) => {
+  const { entry } = await replace(main, withScaleAdmission(registry, call.resource), (old) => {
     const object = structuredClone(old);
     const before = scaleOf(object, call.resource);
     const scale = make(structuredClone(before));
@@ -120,8 +119,7 @@ async function rescale(
       scaleRulesOf(call.resource).write(object, replicas);
     return object;
   });
-  if (outcome.kind !== 'entry') throw errors.internalError('an object was expected');
-  return answer(outcome.entry, call.resource);
+  return answer(entry, call.resource);
 }
 
 function scaleRulesOf({ rules, resource }: ServedResource): ScaleRules {

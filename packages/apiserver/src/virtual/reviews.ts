@@ -98,31 +98,19 @@ function userOf({ user, uid, groups, extra }: SubjectAccessReviewSpec): User {
 
 function requestOf(spec: SubjectAccessReviewSpec, user: User): AccessRequest {
   const { resourceAttributes: resource, nonResourceAttributes: path } = spec;
-  const nothing = {
-    group: '',
-    version: '',
-    resource: '',
-    subresource: '',
-    namespace: '',
-    name: '',
-    path: '',
-    selector: undefined,
-  };
-  if (resource === undefined)
-    return { ...nothing, user, isResource: false, verb: path?.verb ?? '', path: path?.path ?? '' };
   return {
-    ...nothing,
     user,
-    isResource: true,
-    verb: resource.verb ?? '',
-    group: resource.group ?? '',
-    version: resource.version ?? '',
-    resource: resource.resource ?? '',
-    subresource: resource.subresource ?? '',
-    namespace: resource.namespace ?? '',
-    name: resource.name ?? '',
-    selector: fieldSelectorText(resource.fieldSelector),
-    labelSelector: labelSelectorText(resource.labelSelector),
+    isResource: resource !== undefined,
+    verb: (resource ?? path)?.verb ?? '',
+    path: path?.path ?? '',
+    group: resource?.group ?? '',
+    version: resource?.version ?? '',
+    resource: resource?.resource ?? '',
+    subresource: resource?.subresource ?? '',
+    namespace: resource?.namespace ?? '',
+    name: resource?.name ?? '',
+    selector: fieldSelectorText(resource?.fieldSelector),
+    labelSelector: labelSelectorText(resource?.labelSelector),
   };
 }
 

@@ -43,7 +43,7 @@ function aesCbc(secret: Uint8Array): Cipher {
   };
 }
 
-function aesGcm(secret: Uint8Array): Cipher {
+export function aesGcm(secret: Uint8Array): Cipher {
   const algorithm = `aes-${secret.length * 8}-gcm` as 'aes-256-gcm';
   return {
     encrypt(value, context) {

@@ -7,7 +7,7 @@ import { type Clock, errorMessage, type Logger, type Random } from '@kubelab/com
 import { loadProto } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import { StoreError } from '../../store/store.ts';
-import { type Cipher, CIPHERS } from './ciphers.ts';
+import { aesGcm, type Cipher } from './ciphers.ts';
 
 export interface KmsSettings {
   readonly name: string;
@@ -126,7 +126,7 @@ export class KmsProvider implements Cipher {
     } catch (error) {
       throw this.#unavailable(`failed to decrypt DEK, error: ${errorMessage(error)}`);
     }
-    this.#remember(stored, encryptedDekSourceType === IS_SEED ? seededCipher(plaintext) : gcm(plaintext));
+    this.#remember(stored, encryptedDekSourceType === IS_SEED ? seededCipher(plaintext) : aesGcm(plaintext));
   }
 
   #remember(stored: Pick<EncryptedObject, 'keyId' | 'encryptedDekSource'>, cipher: Cipher): void {
@@ -198,23 +198,17 @@ function idOf({ keyId, encryptedDekSource }: Pick<EncryptedObject, 'keyId' | 'en
   return `${keyId} ${Buffer.from(encryptedDekSource).toString('base64')}`;
 }
 
-function gcm(key: Uint8Array): Cipher {
-  const cipher = CIPHERS['aesgcm']?.create(key);
-  if (cipher === undefined) throw new Error('AES-GCM is not available');
-  return cipher;
-}
-
 /** Each value starts with random bytes. Its key is derived from those bytes and the seed with HKDF-Expand (SHA-256). */
 function seededCipher(seed: Uint8Array): Cipher {
   const keyFor = (info: Uint8Array) => createHmac('sha256', seed).update(info).update(Buffer.of(1)).digest();
   return {
     encrypt(value, context) {
       const info = randomBytes(INFO_BYTES);
-      return Buffer.concat([info, gcm(keyFor(info)).encrypt(value, context)]);
+      return Buffer.concat([info, aesGcm(keyFor(info)).encrypt(value, context)]);
     },
     decrypt(value, context) {
       const info = value.subarray(0, INFO_BYTES);
-      return gcm(keyFor(info)).decrypt(value.subarray(INFO_BYTES), context);
+      return aesGcm(keyFor(info)).decrypt(value.subarray(INFO_BYTES), context);
     },
   };
 }
