@@ -53,7 +53,7 @@ import { obstacleOf, whyUntried } from './decisions/obstacles.ts';
 import { insufficient, withoutDevices } from './filters/node-resources-fit.ts';
 import { PARTS } from './optional/parts.ts';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
-import { askExtenders, binderOf, type Extender } from './shell/extender.ts';
+import { askExtenders, type Extender } from './shell/extender.ts';
 import { defaultBinder, nominate, volumePreBind } from './shell/bind.ts';
 import { clusterObjects } from './shell/cluster-objects.ts';
 import { watchCluster } from './shell/events.ts';
@@ -348,7 +348,9 @@ export class Scheduler {
       nodes,
       rules: [{ plugin: 'RulesAndExtenders', scores }],
     });
-    this.#place(queued, profile, node, signal, binderOf(extenders));
+    // An extender may bind the pod in place of the scheduler.
+    const binder = extenders.find(({ isBinder }) => isBinder);
+    this.#place(queued, profile, node, signal, binder);
     return true;
   }
 

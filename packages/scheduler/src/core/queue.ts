@@ -39,7 +39,7 @@ const UNSCHEDULABLE_MAX_MS = 5 * 60_000;
 
 export class SchedulingQueue {
   readonly #options: QueueOptions;
-  readonly #placeOf = new Map<string, Place>();
+  readonly #all = new Map<string, { readonly place: Place; readonly queued: QueuedPod }>();
   /** Priority → pods in order of arrival. */
   readonly #active = new Map<number, Map<string, QueuedPod>>();
   readonly #backoff = new Map<string, QueuedPod>();
@@ -51,10 +51,10 @@ export class SchedulingQueue {
   }
 
   get size(): number {
-    return this.#placeOf.size;
+    return this.#all.size;
   }
   placeOf(key: string): Place | undefined {
-    return this.#placeOf.get(key);
+    return this.#all.get(key)?.place;
   }
 
   /** Adds an unscheduled pod that the watch has delivered for the first time. */
@@ -75,9 +75,9 @@ export class SchedulingQueue {
   /** Called when the pod has changed. `mayFitNow` is true if the change may help it fit, which a status change does not. */
   update(pod: AnyPod, mayFitNow: boolean, nowMs: number): void {
     const info = podInfoOf(pod);
-    const place = this.#placeOf.get(info.key);
-    const queued = this.#find(info.key, place);
-    if (place === undefined || queued === undefined) return this.add(pod);
+    const known = this.#all.get(info.key);
+    if (known === undefined) return this.add(pod);
+    const { place, queued } = known;
     if (queued.info.priority !== info.priority) {
       // Pods are grouped by priority, so the pod has to be removed under its old one.
       this.delete(info.key);
@@ -105,9 +105,8 @@ export class SchedulingQueue {
   /** Removes and returns all queued pods that match `isMeant`, so that they can be scheduled together. Gated pods stay. */
   take(isMeant: (pod: AnyPod) => boolean): QueuedPod[] {
     const taken: QueuedPod[] = [];
-    for (const [key, place] of [...this.#placeOf]) {
-      const queued = place === 'gated' ? undefined : this.#find(key, place);
-      if (queued === undefined || !isMeant(queued.info.pod)) continue;
+    for (const [key, { place, queued }] of [...this.#all]) {
+      if (place === 'gated' || !isMeant(queued.info.pod)) continue;
       this.delete(key);
       queued.attemptCount++;
       taken.push(queued);
@@ -159,7 +158,7 @@ export class SchedulingQueue {
   /** The number of pods in each place. */
   counts(): Readonly<Record<Place, number>> {
     const counts = { active: 0, backoff: 0, unschedulable: 0, gated: 0 };
-    for (const place of this.#placeOf.values()) counts[place]++;
+    for (const { place } of this.#all.values()) counts[place]++;
     return counts;
   }
 
@@ -199,30 +198,20 @@ export class SchedulingQueue {
 
   #put(place: Place, queued: QueuedPod): void {
     const { key, priority } = queued.info;
-    assert(!this.#placeOf.has(key), 'SCHQ-1', key);
-    this.#placeOf.set(key, place);
+    assert(!this.#all.has(key), 'SCHQ-1', key);
+    this.#all.set(key, { place, queued });
     this.#holderOf(place, priority).set(key, queued);
   }
 
   delete(key: string): void {
-    const place = this.#placeOf.get(key);
-    const queued = this.#find(key, place);
-    if (place === undefined || queued === undefined) return;
-    this.#placeOf.delete(key);
+    const known = this.#all.get(key);
+    if (known === undefined) return;
+    const { place, queued } = known;
+    this.#all.delete(key);
     const { priority } = queued.info;
     const holder = this.#holderOf(place, priority);
     assert(holder.delete(key), 'SCHQ-1', key);
     if (place === 'active' && holder.size === 0) this.#active.delete(priority);
-  }
-
-  #find(key: string, place: Place | undefined): QueuedPod | undefined {
-    if (place === undefined) return undefined;
-    if (place !== 'active') return this.#holderOf(place, 0).get(key);
-    for (const peers of this.#active.values()) {
-      const queued = peers.get(key);
-      if (queued !== undefined) return queued;
-    }
-    return undefined;
   }
 
   #holderOf(place: Place, priority: number): Map<string, QueuedPod> {

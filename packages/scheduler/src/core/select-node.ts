@@ -1,6 +1,6 @@
 /** Chooses a node for one pod: filter, score, pick the best. Pure: the result only depends on the arguments. */
 import type { Random } from '@kubelab/component-base';
-import type { ClusterView, NodeFilter, NodeScorer, Profile, Rejection } from './framework.ts';
+import type { ClusterView, NodeFilter, Profile, Rejection } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { PodInfo } from './pod-info.ts';
 
@@ -149,7 +149,9 @@ export function scoreByRule(
   return profile.scores.flatMap(({ plugin, weight }) => {
     const scorer = plugin.score(pod, cluster, nodes);
     if (scorer === undefined) return [];
-    return [{ plugin: plugin.name, scores: scoresOf(scorer, nodes).map((score) => score * weight) }];
+    const raw = nodes.map((node) => scorer.score(node));
+    const scores = scorer.normalize?.(raw) ?? raw;
+    return [{ plugin: plugin.name, scores: scores.map((score) => score * weight) }];
   });
 }
 
@@ -161,11 +163,6 @@ export function totalsOf(rules: readonly RuleScores[], count: number): number[] 
     totals.push(total);
   }
   return totals;
-}
-
-function scoresOf(scorer: NodeScorer, nodes: readonly NodeInfo[]): number[] {
-  const raw = nodes.map((node) => scorer.score(node));
-  return scorer.normalize?.(raw) ?? raw;
 }
 
 /** Chooses at random between nodes with the same score, so that they fill evenly. */

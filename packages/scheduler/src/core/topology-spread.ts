@@ -23,20 +23,24 @@ export interface SpreadConstraint {
   readonly honorsTaints: boolean;
 }
 
+/** The pod's hard or soft constraints. `defaults` apply only to a pod without any constraints. */
 export function spreadConstraints(
   pod: AnyPod,
+  cluster: ClusterView,
   whenUnsatisfiable: 'DoNotSchedule' | 'ScheduleAnyway',
+  defaults: readonly DefaultConstraint[],
 ): SpreadConstraint[] {
-  return (pod.spec.topologySpreadConstraints ?? [])
-    .filter((constraint) => constraint.whenUnsatisfiable === whenUnsatisfiable)
-    .map((constraint) => ({
-      topologyKey: constraint.topologyKey,
-      maxSkew: constraint.maxSkew,
-      minDomains: constraint.minDomains ?? 1,
-      selector: selectorOf(pod, constraint),
-      honorsAffinity: constraint.nodeAffinityPolicy !== 'Ignore',
-      honorsTaints: constraint.nodeTaintsPolicy === 'Honor',
-    }));
+  const isMeant = (constraint: DefaultConstraint) => constraint.whenUnsatisfiable === whenUnsatisfiable;
+  const own = pod.spec.topologySpreadConstraints ?? [];
+  if (own.length === 0) return defaultConstraints(pod, cluster, defaults.filter(isMeant));
+  return own.filter(isMeant).map((constraint) => ({
+    topologyKey: constraint.topologyKey,
+    maxSkew: constraint.maxSkew,
+    minDomains: constraint.minDomains ?? 1,
+    selector: selectorOf(pod, constraint),
+    honorsAffinity: constraint.nodeAffinityPolicy !== 'Ignore',
+    honorsTaints: constraint.nodeTaintsPolicy === 'Honor',
+  }));
 }
 
 /** A constraint of the scheduler's configuration for pods that have none of their own. */
@@ -46,7 +50,7 @@ export type DefaultConstraint = Pick<
 >;
 
 /** The constraints of a pod without any of its own. They concern the pods of the same Service or controller. */
-export function defaultConstraints(
+function defaultConstraints(
   pod: AnyPod,
   { objects }: ClusterView,
   defaults: readonly DefaultConstraint[],

@@ -1,12 +1,7 @@
 import { countByDomain } from '../core/domain-counts.ts';
 import { type ClusterView, type FilterPlugin, type NodeFilter, unresolvable } from '../core/framework.ts';
 import type { PodInfo } from '../core/pod-info.ts';
-import {
-  type DefaultConstraint,
-  defaultConstraints,
-  type SpreadConstraint,
-  spreadConstraints,
-} from '../core/topology-spread.ts';
+import { type DefaultConstraint, type SpreadConstraint, spreadConstraints } from '../core/topology-spread.ts';
 
 const REASON = "node(s) didn't match pod topology spread constraints";
 
@@ -15,14 +10,7 @@ export const podTopologySpreadWith = (defaults: readonly DefaultConstraint[] = [
   name: 'PodTopologySpread',
   wakesOn: ['NodeAdd', 'NodeLabel', 'NodeTaint', 'AssignedPodAdd', 'AssignedPodUpdate', 'AssignedPodDelete'],
   filter(pod, cluster) {
-    const isExplicit = (pod.pod.spec.topologySpreadConstraints ?? []).length > 0;
-    const constraints = isExplicit
-      ? spreadConstraints(pod.pod, 'DoNotSchedule')
-      : defaultConstraints(
-          pod.pod,
-          cluster,
-          defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule'),
-        );
+    const constraints = spreadConstraints(pod.pod, cluster, 'DoNotSchedule', defaults);
     if (constraints.length === 0) return undefined;
     const keys = constraints.map(({ topologyKey }) => topologyKey);
     const checks = constraints.map((constraint) => checkOf(pod, constraint, keys, cluster));

@@ -52,9 +52,6 @@ function weigh(
     addAll(other.preferredAffinity, pod, 1);
     addAll(other.preferredAntiAffinity, pod, -1);
   }
-  addAll(
-    other.affinity.map((term) => ({ weight: hardPodAffinityWeight, term })),
-    pod,
-    1,
-  );
+  const required = other.affinity.map((term) => ({ weight: hardPodAffinityWeight, term }));
+  addAll(required, pod, 1);
 }

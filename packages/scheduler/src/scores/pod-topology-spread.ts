@@ -2,12 +2,7 @@ import { countByDomain } from '../core/domain-counts.ts';
 import { type ClusterView, type NodeScorer, SCORE_MAX, type ScorePlugin } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { AnyPod } from '../core/pod-info.ts';
-import {
-  type DefaultConstraint,
-  defaultConstraints,
-  type SpreadConstraint,
-  spreadConstraints,
-} from '../core/topology-spread.ts';
+import { type DefaultConstraint, type SpreadConstraint, spreadConstraints } from '../core/topology-spread.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 /** Upstream's default constraints, for pods that have none of their own and belong to a Service or a controller. */
@@ -21,12 +16,7 @@ export const podTopologySpreadScoreWith = (given?: readonly DefaultConstraint[])
   name: 'PodTopologySpread',
   score({ pod }, cluster, nodes) {
     const isExplicit = (pod.spec.topologySpreadConstraints ?? []).length > 0;
-    const defaults = (given ?? SYSTEM_DEFAULTS).filter(
-      ({ whenUnsatisfiable }) => whenUnsatisfiable === 'ScheduleAnyway',
-    );
-    const constraints = isExplicit
-      ? spreadConstraints(pod, 'ScheduleAnyway')
-      : defaultConstraints(pod, cluster, defaults);
+    const constraints = spreadConstraints(pod, cluster, 'ScheduleAnyway', given ?? SYSTEM_DEFAULTS);
     if (constraints.length === 0) return undefined;
     return scorerOf(pod, constraints, { cluster, nodes, needsAllKeys: isExplicit || given !== undefined });
   },

@@ -72,12 +72,8 @@ export function clusterObjects(informers: InformerFactory): ClusterObjects {
         replicationControllers.get(key)?.spec?.selector;
       return selector === undefined ? undefined : labelSetMatcher(selector);
     }
-    const set =
-      owner.kind === 'ReplicaSet'
-        ? replicaSets.get(key)
-        : owner.kind === 'StatefulSet'
-          ? statefulSets.get(key)
-          : undefined;
+    if (owner.kind !== 'ReplicaSet' && owner.kind !== 'StatefulSet') return undefined;
+    const set = (owner.kind === 'ReplicaSet' ? replicaSets : statefulSets).get(key);
     return set === undefined ? undefined : labelSelectorMatcher(set.spec?.selector);
   }
 }

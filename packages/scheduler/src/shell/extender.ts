@@ -15,7 +15,7 @@ const SCORE_FACTOR = 10;
 
 type Post = (url: string, body: unknown, timeoutMs: number) => Promise<unknown>;
 
-export class Extender {
+export class Extender implements BindPlugin {
   readonly name: string;
   readonly #config: ExtenderConfig;
   readonly #log: Logger;
@@ -172,12 +172,4 @@ export async function askExtenders(
       scores[index] = (scores[index] ?? 0) + (points.get(name) ?? 0);
   }
   return { nodes, verdicts, scores };
-}
-
-/** The extender that binds pods in place of the scheduler, if there is one. */
-export function binderOf(extenders: readonly Extender[]): BindPlugin | undefined {
-  const owner = extenders.find(({ isBinder }) => isBinder);
-  return owner === undefined
-    ? undefined
-    : { name: owner.name, bind: (pod, nodeName) => owner.bind(pod, nodeName) };
 }

@@ -23,20 +23,12 @@ export async function evictVictims(
         observedGeneration: victim.metadata.generation,
         lastTransitionTime: rfc3339(clock.now()),
       };
+      const patch = { metadata: { uid }, status: { conditions: [condition] } };
       try {
-        await client.patch(
-          Pod,
-          { name, namespace },
-          { metadata: { uid }, status: { conditions: [condition] } },
-          { subresource: 'status' },
-        );
+        await client.patch(Pod, { name, namespace }, patch, { subresource: 'status' });
         await client.delete(Pod, { name, namespace }, { preconditions: { uid } });
-        events.event(
-          victim,
-          'Normal',
-          'Preempted',
-          `Preempted by pod ${pod.metadata.uid} on node ${nodeName}`,
-        );
+        const message = `Preempted by pod ${pod.metadata.uid} on node ${nodeName}`;
+        events.event(victim, 'Normal', 'Preempted', message);
       } catch (error) {
         // The pod is gone already.
         if (!isStatus(error, 'NotFound', 'Conflict')) throw error;
