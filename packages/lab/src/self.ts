@@ -44,10 +44,10 @@ const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   apiserver: ['--max-semi-space-size=4'],
   // etcd's background threads have the lowest priority. On a busy machine it would wait for them, and their backlog would fill memory.
   'etcd-lite': ['--max-semi-space-size=2', '--single-threaded-gc', '--no-concurrent-recompilation'],
-  // The young generation grows when hundreds of nodes are busy.
+  // The young generation grows when many nodes are busy.
   'shared-process': ['--max-semi-space-size=16'],
-  // By default, V8 would let garbage grow each of these heaps up to fourfold.
-  'large-shared-process': ['--max-semi-space-size=16', '--heap-growing-percent=50'],
+  // A large lab has several of these processes. By default, V8 would let garbage grow each heap up to fourfold.
+  'large-shared-process': ['--max-semi-space-size=8', '--heap-growing-percent=50'],
   // With hundreds of nodes, so many requests are under way that a small heap would spend a third of the time on collecting garbage.
   'large-control-plane': ['--max-semi-space-size=32', '--heap-growing-percent=150'],
 };
