@@ -116,6 +116,8 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'conntrack-tcp-timeout-close-wait': '1h',
     ...Object.fromEntries(KUBE_PROXY_OPTIONS.map(({ flag }) => [flag, flags[flag] || undefined])),
   });
+  // The last value of a flag counts.
+  proxy.push(...flags['kube-proxy-arg'].map((text) => `--kube-proxy-arg=${text}`));
   const serving = {
     'node-name': flags.name,
     'node-ip': listenIps ?? nodeIp,

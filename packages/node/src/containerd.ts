@@ -40,7 +40,10 @@ export async function prepareContainerd(
     await writeFile(path, text);
   }
   const config = join(folder, 'config.toml');
-  await writeFile(config, containerdConfig(folder, hosts, cni, await canLowerOomScore()));
+  // containerd searches the folders in order. Some of its versions only understand one, so an empty folder is left out.
+  const { hostsDir = hosts } = settings;
+  const folders = new Set(registryHosts(settings).size === 0 ? [hostsDir] : [hostsDir, hosts]);
+  await writeFile(config, containerdConfig(folder, [...folders].join(':'), cni, await canLowerOomScore()));
   return {
     name: 'containerd',
     program: 'containerd',
@@ -83,7 +86,8 @@ function prefixOf({ first }: IpNetwork): string {
  * The `hosts.toml` of each registry with settings of its own. Networks, which Docker's list may have too, are left out, because
  * containerd knows registries by name only. Pure.
  */
-export function registryHosts({ registryMirrors, insecureRegistries }: EngineSettings): Map<string, string> {
+export function registryHosts(settings: EngineSettings): Map<string, string> {
+  const { registryMirrors, insecureRegistries, hostMirrors = {} } = settings;
   const files = new Map<string, string>();
   if (registryMirrors !== undefined && registryMirrors.length > 0) {
     const mirrors = registryMirrors.map(
@@ -97,6 +101,13 @@ export function registryHosts({ registryMirrors, insecureRegistries }: EngineSet
       (url) => `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve", "push"]\n  skip_verify = true\n`,
     );
     files.set(host, `server = ${quoted(`https://${host}`)}\n${ways.join('')}`);
+  }
+  for (const [host, urls] of Object.entries(hostMirrors)) {
+    const mirrors = urls.map((url) => {
+      const isInsecure = insecureRegistries?.includes(URL.parse(url)?.host ?? '') === true;
+      return `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve"]\n  skip_verify = ${isInsecure}\n`;
+    });
+    files.set(host, mirrors.join(''));
   }
   return files;
 }

@@ -107,6 +107,12 @@ export const nodeFlags = {
     default: [],
     description: 'a flag for the kubelet as name=value, overriding the default; may be repeated',
   },
+  'kube-proxy-arg': {
+    type: 'list',
+    keepsCommas: true,
+    default: [],
+    description: 'a flag for kube-proxy as name=value, overriding the default; may be repeated',
+  },
   ...featureGatesFlag,
 } as const satisfies FlagSpecs;
 

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
 import {
@@ -25,6 +26,8 @@ export interface PkiPlan {
   /** First address of the service range, at which pods reach the API. */
   readonly apiServiceIp: string;
   readonly clusterDomain: string;
+  /** More DNS names and IP addresses for the certificates of the API servers. */
+  readonly apiNames?: readonly string[] | undefined;
   /** The type of the key that signs service account tokens. The default is RSA. */
   readonly tokenKey?: 'rsa' | 'ec' | undefined;
 }
@@ -107,8 +110,9 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       ];
       // The nodes' kubeconfigs point to the load balancer, which passes TLS through.
       const balancers = plan.members.flatMap(({ kind, addresses }) => (kind === 'lb' ? addresses : []));
-      const dnsNames = [...service, 'lb-1', 'host.docker.internal'];
-      const request = asServer(member, dnsNames, [...balancers, plan.apiServiceIp]);
+      const more = Object.groupBy(plan.apiNames ?? [], (name) => (isIP(name) === 0 ? 'names' : 'ips'));
+      const dnsNames = [...service, 'lb-1', 'host.docker.internal', ...(more.names ?? [])];
+      const request = asServer(member, dnsNames, [...balancers, plan.apiServiceIp, ...(more.ips ?? [])]);
       await store.file(`${at}/ca.crt`, ca.cert);
       await store.file(`${at}/etcd-ca.crt`, etcdCa.cert);
       await store.pair(`${at}/apiserver`, ca, { ...request, commonName: 'kube-apiserver' });

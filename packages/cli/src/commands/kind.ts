@@ -14,7 +14,7 @@ import { addKindContext, kindKubeconfig, kubeconfigTarget } from '../kind/kubeco
 import { KIND_SYNTAX } from '../kind/syntax.ts';
 import { KUBELAB_VERSION } from '../kubelab-version.ts';
 import { type Reporter, SILENT } from '../operations/reporter.ts';
-import { terminalReporter } from '../terminal.ts';
+import { terminalReporter, warn } from '../terminal.ts';
 import type { Command } from './command.ts';
 
 /** The release of kind that this command was compared with. Some callers choose their flags by it. */
@@ -31,7 +31,7 @@ interface Input extends Call {
 const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | void>> = {
   async 'create cluster'({ flags, report }) {
     const { createCluster } = await import('../kind/create.ts');
-    await createCluster(flags, report).catch(failedTo('create cluster'));
+    await createCluster(flags, report, warn).catch(failedTo('create cluster'));
   },
   async 'delete cluster'({ cluster, flags, report }) {
     report.info(`Deleting cluster "${cluster}" ...`);

@@ -1,8 +1,7 @@
 import type { LabConfig, NodeSettings } from '@kubelab/lab/plan';
 import { Fields } from './fields.ts';
-import { CONTROL_PLANE } from './kind-config.ts';
 import { splitKubeletArg, usableKubeletArgs } from './kubelet-args.ts';
-import { readMount, readPort } from './node-settings.ts';
+import { CONTROL_PLANE, readMount, readPort } from './node-settings.ts';
 
 const KUBELET_ARG = '--kubelet-arg=';
 /** `all`, `loadbalancer`, `server:*`, `agent:0,1`, `agent:0-1`, `servers:0:direct`, and the older `server[0]` and `agent[0:1]`. */

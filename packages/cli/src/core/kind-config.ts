@@ -1,167 +1,109 @@
-import {
-  IP_FAMILIES,
-  type KubeletArgs,
-  type LabConfig,
-  type NodePort,
-  type NodeSettings,
-} from '@kubelab/lab/plan';
-import { Fields, flagValue } from './fields.ts';
-import { usableKubeletArgs } from './kubelet-args.ts';
-import { readMount, readPort } from './node-settings.ts';
-import { readSwitches } from './switches.ts';
-
-export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
-export const PROXY_MODE_HINT = 'use "kubelab up --proxy-mode" instead';
+import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import { IP_FAMILIES, type LabConfig, type LabNetwork } from '@kubelab/lab/plan';
+import { containerdRegistries } from './containerd-patches.ts';
+import { Fields } from './fields.ts';
+import { type KindReader, nodeSettingsOf, readKindNode } from './kind-nodes.ts';
+import { usableGates, usableRuntimeConfig } from './kind-switches.ts';
+import { KIND_PROXY_MODES } from './kubeadm/kube-proxy.ts';
+import { type ParseYaml, readPatches } from './kubeadm/patches.ts';
+import { kubeadmSettings } from './kubeadm/translate.ts';
+import { switchWords } from './switches.ts';
 
 /**
  * Converts a kind configuration (`kind: Cluster`). Each of its nodes becomes a node of the lab. Unsupported settings produce notices. Pure.
  */
-export function readKindConfig(
-  value: unknown,
-  file: string,
-  parseYaml: (text: string) => unknown,
-): LabConfig {
-  const notices: string[] = [];
-  const ignore = (fields: Fields, names: readonly string[], why: string) => {
-    for (const name of names) if (fields.raw(name) !== undefined) notices.push(`${name} is ignored: ${why}`);
-  };
+export function readKindConfig(value: unknown, file: string, parseYaml: ParseYaml): LabConfig {
+  const notices = new Set<string>();
+  const tell = (notice: string) => void notices.add(notice);
+  const reader: KindReader = { parseYaml, tell, loopbackPorts: [] };
   const fields = new Fields(value, file);
   fields.text('kind');
   fields.text('apiVersion');
-  const listed = fields.list('nodes', (node, path) =>
-    readKindNode(node, path, { ignore, parseYaml, tell: (notice) => notices.push(notice) }),
-  );
-  const nodes: KindNode[] = listed?.length ? listed : [{ role: 'control-plane', node: {} }];
-  const controlPlanes = nodes.filter(({ role }) => role === 'control-plane').length;
-  const hasWorkers = controlPlanes < nodes.length;
-  const networking = fields.fields('networking');
-  const config: LabConfig = {
-    name: fields.text('name'),
-    etcd: controlPlanes > 1 ? 3 : 1,
-    apiservers: Math.max(1, Math.min(controlPlanes, 9)),
-    nodes: nodes.map(({ role, node }) => (role === 'worker' ? node : controlPlaneNode(node, hasWorkers))),
-    // Both 0 and -1 mean any free port.
-    apiPort: Math.max(0, networking?.number('apiServerPort', -1, 65_535) ?? 0) || undefined,
-    apiAddress: networking?.text('apiServerAddress') || undefined,
-    ...(networking?.flag('disableDefaultCNI') === true ? { cni: 'none' } : {}),
-    ipFamily: networking?.choice('ipFamily', IP_FAMILIES),
-    network: {
-      podSubnet: networking?.text('podSubnet') || undefined,
-      serviceSubnet: networking?.text('serviceSubnet') || undefined,
-      dnsDomain: networking?.text('dnsDomain'),
-    },
-    ...readSwitches(fields),
-    pathsFrom: '.',
-    notices,
-  };
-  if (networking !== undefined) {
-    ignore(networking, ['kubeProxyMode'], PROXY_MODE_HINT);
-    ignore(networking, ['dnsSearch'], 'nodes use the DNS settings of this machine');
-    networking.end();
-  }
-  ignore(
-    fields,
-    ['containerdConfigPatches', 'containerdConfigPatchesJSON6902'],
-    'use "registries" in a kubelab configuration file instead',
-  );
-  ignore(fields, ['kubeadmConfigPatches', 'kubeadmConfigPatchesJSON6902'], 'kubelab does not use kubeadm');
+  const name = fields.text('name');
+  const listed = fields.list('nodes', (node, path) => readKindNode(node, path, reader)) ?? [];
+  const defaultNode = readKindNode({}, file, reader);
+  const nodes = listed.length > 0 ? listed : [defaultNode];
+  const controlPlanes = nodes.filter(({ role }) => role === 'control-plane');
+  const [first = defaultNode] = controlPlanes;
+  const { kubeProxyMode, ...networking } = readNetworking(fields.fields('networking'), tell);
+  const [gates, versions] = [switchWords(fields, 'featureGates'), switchWords(fields, 'runtimeConfig')];
+  const featureGates = gates && usableGates(gates, tell);
+  const runtimeConfig = versions && usableRuntimeConfig(versions, tell);
+  const registries = containerdRegistries(fields, parseYaml, tell);
+  const patches = readPatches(fields, parseYaml);
   fields.end();
-  return config;
-}
 
-interface KindNode {
-  readonly role: 'control-plane' | 'worker';
-  readonly node: NodeSettings;
-}
-
-interface KindReader {
-  readonly ignore: (fields: Fields, names: readonly string[], why: string) => void;
-  readonly parseYaml: (text: string) => unknown;
-  readonly tell: (notice: string) => void;
-}
-
-function readKindNode(value: unknown, path: string, { ignore, parseYaml, tell }: KindReader): KindNode {
-  const fields = new Fields(value, path);
-  const role = fields.choice('role', ['control-plane', 'worker']) ?? 'control-plane';
-  const patches = fields.texts('kubeadmConfigPatches') ?? [];
-  const { 'node-labels': labels, ...given } = kubeletArgs(patches, parseYaml, tell);
-  const args = usableKubeletArgs(given, (notice) => tell(`kubeletExtraArgs: ${notice}`));
-  const node = {
-    labels: { ...labelPairs(labels), ...fields.pairs('labels') },
-    ...(Object.keys(args).length === 0 ? {} : { kubeletExtraArgs: args }),
-    mounts: fields.list('extraMounts', (mount, at) => {
-      const { selinuxRelabel: _, propagation: _propagation, ...known } = mount as Record<string, unknown>;
-      return readMount(known, at);
-    }),
-    ports: fields.list('extraPortMappings', (port, at) => readKindPort(port, at, tell))?.flat(),
+  const generated = {
+    featureGates: featureGates ?? [],
+    runtimeConfig: runtimeConfig ?? [],
+    podSubnet: networking.network.podSubnet ?? '',
+    serviceSubnet: networking.network.serviceSubnet ?? '',
+    proxyMode: kubeProxyMode ?? '',
   };
-  ignore(fields, ['image'], 'nodes always run the Kubernetes version of this kubelab');
-  ignore(fields, ['kubeadmConfigPatchesJSON6902'], 'kubelab does not use kubeadm');
-  fields.end();
-  return { role, node };
-}
-
-/** By default kind publishes a port on all interfaces, while a lab only publishes it on loopback. */
-function readKindPort(value: unknown, path: string, tell: KindReader['tell']): NodePort[] {
-  const fields = new Fields(value, path);
-  const name = `port ${fields.text('containerPort')}`;
-  if (fields.text('protocol')?.toUpperCase() === 'SCTP') {
-    tell(`${name} is ignored: SCTP ports cannot be published`);
-    return [];
-  }
-  if (!fields.text('listenAddress'))
-    tell(
-      `${name} is published on 127.0.0.1 only: set "listenAddress: 0.0.0.0" to expose it to other machines, as kind does`,
-    );
-  return [readPort(value, path)];
-}
-
-/**
- * Extracts `nodeRegistration.kubeletExtraArgs` from a node's kubeadm patches, in map or list form. Anything else in a patch produces a
- * notice.
- */
-function kubeletArgs(
-  patches: readonly string[],
-  parseYaml: KindReader['parseYaml'],
-  tell: KindReader['tell'],
-): KubeletArgs {
-  const args: Record<string, string> = {};
-  // A patch can have several documents.
-  for (const patch of patches.flatMap((text) => parseYaml(text))) {
-    const { kind, apiVersion: _, nodeRegistration, ...others } = (patch ?? {}) as KubeadmPatch;
-    const { kubeletExtraArgs, ...registration } = nodeRegistration ?? {};
-    for (const key of [...Object.keys(others), ...Object.keys(registration)])
-      tell(`kubeadmConfigPatches: ${key} of ${kind ?? 'a patch'} is ignored: kubelab does not use kubeadm`);
-    const given = kubeletExtraArgs ?? {};
-    const pairs = Array.isArray(given)
-      ? given.map(({ name, value }) => [name, value])
-      : Object.entries(given);
-    for (const [name, value] of pairs) args[String(name)] = flagValue(String(value));
-  }
-  return args;
-}
-
-interface KubeadmPatch {
-  readonly kind?: string;
-  readonly apiVersion?: string;
-  readonly nodeRegistration?: {
-    readonly kubeletExtraArgs?:
-      | Readonly<Record<string, unknown>>
-      | readonly { name?: unknown; value?: unknown }[];
-  };
-}
-
-/** Parses `node-labels`. The lab applies them through the API, because a kubelet may not set some labels on its own Node. */
-function labelPairs(text = ''): Record<string, string> {
-  const pairs = text.split(',').filter((pair) => pair.trim() !== '');
-  return Object.fromEntries(pairs.map((pair) => pair.trim().split('=', 2) as [string, string]));
-}
-
-/** Settings of control-plane nodes as with kubeadm: ordinary pods only run there if the cluster has no workers. */
-function controlPlaneNode(node: NodeSettings, hasWorkers: boolean): NodeSettings {
+  const { cluster, proxy, registrations } = kubeadmSettings({ ...generated, patches, nodes, first }, tell);
+  const { network, skippedPhases, nodeMounts, ...components } = cluster;
+  const skipped = [...skippedPhases, ...(registrations[nodes.indexOf(first)]?.skippedPhases ?? [])];
+  if (kubeProxyMode === 'none') skipped.push('addon/kube-proxy');
+  for (const phase of skipped) tell(`${phase} cannot be turned off`);
+  const names = registrations.flatMap((registration) => registration.name ?? []);
+  if (new Set(names).size < names.length)
+    fields.fail('kubeadmConfigPatches', 'several nodes have the same name');
+  const proxyMode = kubeProxyMode === 'none' ? undefined : (proxy.mode ?? kubeProxyMode);
   return {
-    ...node,
-    labels: { [CONTROL_PLANE]: '', ...node.labels },
-    ...(hasWorkers ? { taints: [`${CONTROL_PLANE}:NoSchedule`] } : {}),
+    name,
+    etcd: controlPlanes.length > 1 ? 3 : 1,
+    apiservers: Math.max(1, Math.min(controlPlanes.length, 9)),
+    nodes: registrations.map((registration, index) => {
+      const node = nodes[index] ?? first;
+      return {
+        ...nodeSettingsOf(node, registration, nodes.length === 1, tell),
+        ...(node === first && nodeMounts.length > 0 && { mounts: [...(node.mounts ?? []), ...nodeMounts] }),
+        ...(Object.keys(proxy.args).length > 0 && { kubeProxyArgs: proxy.args }),
+      };
+    }),
+    ...networking,
+    network: ipv4First({ ...networking.network, ...network }, tell),
+    proxyMode,
+    ipvsScheduler: proxyMode === 'ipvs' ? proxy.ipvsScheduler : undefined,
+    ...components,
+    registries,
+    featureGates,
+    runtimeConfig,
+    pathsFrom: '.',
+    loopbackPorts: reader.loopbackPorts,
+    notices: [...notices],
   };
+}
+
+function readNetworking(fields: Fields | undefined, tell: KindReader['tell']) {
+  const address = fields?.text('apiServerAddress') || undefined;
+  const isIpv6 = address?.includes(':') === true;
+  if (isIpv6) tell(`apiServerAddress ${address} is ignored: the API is published on 127.0.0.1`);
+  if (fields?.raw('dnsSearch') !== undefined)
+    tell('dnsSearch is ignored: nodes use the DNS settings of this machine');
+  const networking = {
+    // Both 0 and -1 mean any free port.
+    apiPort: Math.max(0, fields?.number('apiServerPort', -1, 65_535) ?? 0) || undefined,
+    apiAddress: isIpv6 ? undefined : address,
+    ...(fields?.flag('disableDefaultCNI') === true && { cni: 'none' as const }),
+    ipFamily: fields?.choice('ipFamily', IP_FAMILIES),
+    kubeProxyMode: fields?.choice('kubeProxyMode', [...KIND_PROXY_MODES, 'none']),
+    network: {
+      podSubnet: fields?.text('podSubnet') || undefined,
+      serviceSubnet: fields?.text('serviceSubnet') || undefined,
+      dnsDomain: fields?.text('dnsDomain'),
+    },
+  };
+  fields?.end();
+  return networking;
+}
+
+function ipv4First(network: LabNetwork, tell: KindReader['tell']): LabNetwork {
+  const ordered = (name: 'podSubnet' | 'serviceSubnet') => {
+    const cidrs = splitList(network[name] ?? '');
+    if (cidrs.map(ipFamilyOf).join() !== 'IPv6,IPv4') return network[name];
+    tell(`the order of ${name} is ignored: IPv4 is the primary family of a dual-stack cluster`);
+    return cidrs.toReversed().join(',');
+  };
+  return { ...network, podSubnet: ordered('podSubnet'), serviceSubnet: ordered('serviceSubnet') };
 }

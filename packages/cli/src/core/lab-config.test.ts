@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { UsageError } from '@kubelab/component-base';
-import { yamlValue } from '../yaml-file.ts';
+import { yamlValue, yamlValues } from '../yaml-file.ts';
 import { expandK3dVariables } from './k3d-config.ts';
 import { readLabConfig } from './lab-config.ts';
 
 const parse = (yaml: string) => yamlValue(yaml, 'lab.yaml');
-const read = (yaml: string) => readLabConfig(parse(yaml), 'lab.yaml', parse);
+const read = (yaml: string) => readLabConfig(parse(yaml), 'lab.yaml', (text) => yamlValues(text, 'a patch'));
 
 suite('a lab from a file', () => {
   test('nodes can be a number or a list of settings', () => {
@@ -93,7 +93,7 @@ suite("kind's configuration files", () => {
             kubeletExtraArgs:
               node-labels: "ingress-ready=true"
               max-pods: 20
-              cgroup-driver: systemd
+              cloud-provider: external
         extraPortMappings:
         - {containerPort: 80, hostPort: 8080, protocol: TCP}
       - role: worker
@@ -113,17 +113,18 @@ suite("kind's configuration files", () => {
     assert.equal(config.network?.podSubnet, '10.10.0.0/16');
     assert.deepEqual(first?.kubeletExtraArgs, { 'max-pods': '20' });
     assert.deepEqual(config.notices, [
-      'kubeletExtraArgs: cgroup-driver is ignored: unknown flag: --cgroup-driver',
-      'port 80 is published on 127.0.0.1 only: set "listenAddress: 0.0.0.0" to expose it to other machines, as kind does',
       'image is ignored: nodes always run the Kubernetes version of this kubelab',
+      'kubeadmConfigPatches: nodeRegistration.kubeletExtraArgs.cloud-provider of InitConfiguration is ignored: ' +
+        "kubelab's kubelet does not have this flag",
     ]);
+    assert.deepEqual(config.loopbackPorts, first?.ports);
   });
 
   test('ports are parsed as in kind, and ignored patch fields are reported', () => {
     const { nodes, notices, pathsFrom } = read(`
       kind: Cluster
       nodes:
-      - kubeadmConfigPatches: ['{kind: ClusterConfiguration, apiServer: {extraArgs: {v: 2}}}']
+      - kubeadmConfigPatches: ['{kind: ClusterConfiguration, apiServer: {timeoutForControlPlane: 9m}}']
         extraPortMappings:
         - {containerPort: 53, hostPort: -1, listenAddress: 0.0.0.0, protocol: udp}
         - {containerPort: 99, protocol: sctp}
@@ -132,8 +133,8 @@ suite("kind's configuration files", () => {
       { containerPort: 53, hostPort: 0, listenAddress: '0.0.0.0', protocol: 'UDP' },
     ]);
     assert.deepEqual(notices, [
-      'kubeadmConfigPatches: apiServer of ClusterConfiguration is ignored: kubelab does not use kubeadm',
       'port 99 is ignored: SCTP ports cannot be published',
+      'kubeadmConfigPatches: apiServer.timeoutForControlPlane of ClusterConfiguration is ignored: kubelab has no equivalent',
     ]);
     assert.equal(pathsFrom, '.');
   });

@@ -13,6 +13,7 @@ import {
 import { Fields } from './fields.ts';
 import { readK3dConfig } from './k3d-config.ts';
 import { readKindConfig } from './kind-config.ts';
+import type { ParseYaml } from './kubeadm/patches.ts';
 import { kubeletExtraArgs, PORT_MAX, readNode } from './node-settings.ts';
 import { readSwitches } from './switches.ts';
 
@@ -20,7 +21,7 @@ import { readSwitches } from './switches.ts';
  * Reads a configuration in kubelab's, kind's or k3d's format. Throws a usage error that names the invalid key. `parseYaml` parses the
  * kubeadm patches, which kind embeds as strings. Pure.
  */
-export function readLabConfig(value: unknown, file: string, parseYaml: (text: string) => unknown): LabConfig {
+export function readLabConfig(value: unknown, file: string, parseYaml: ParseYaml): LabConfig {
   const fields = new Fields(value, file);
   const kind = fields.text('kind');
   const apiVersion = fields.text('apiVersion');

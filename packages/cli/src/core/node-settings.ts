@@ -10,7 +10,8 @@ import { Fields } from './fields.ts';
 import { kubeletArgProblem } from './kubelet-args.ts';
 
 export const PORT_MAX = 65_535;
-const TAINT = /^[\w./-]+(=[\w.-]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$/;
+export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+export const TAINT = /^[\w./-]+(=[\w.-]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$/;
 /** The minimum size of a node, which has to fit a container runtime and a few containers. */
 export const NODE_CPU_MIN = '100m';
 export const NODE_MEMORY_MIN = '128Mi';

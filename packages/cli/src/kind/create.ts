@@ -15,18 +15,25 @@ import type { KindFlags } from './core/command-line.ts';
 import { contextOf, labNameOf } from './core/names.ts';
 import { addKindContext, kubeconfigTarget } from './kubeconfig.ts';
 
-/** `kind create cluster`, translated to the `up` operation. */
-export async function createCluster(flags: KindFlags, report: Reporter): Promise<void> {
+/** `kind create cluster`, translated to the `up` operation. `warn` reports the settings of the file that have no effect, also with `-q`. */
+export async function createCluster(
+  flags: KindFlags,
+  report: Reporter,
+  warn: Reporter['warn'],
+): Promise<void> {
   const tell = report.info;
+  const notify = (notice: string) => warn(`WARNING: ${notice}`);
   const source = flags.config === '-' ? 'stdin' : flags.config || 'the default configuration';
   const text = await configText(flags.config);
   requireKindFormat(yamlValue(text, source), source);
-  const { cluster, config } = clusterConfig(await configOfText(text, source), flags, process.env);
+  const file = await configOfText(text, source);
+  const { cluster, config } = clusterConfig({ ...file, notices: [] }, flags, process.env);
   const folder = new LabFolder(labNameOf(cluster));
   // The lock also covers the cleanup after a failure, which must not delete a cluster that another command has created.
   await using _lock = await takeCreationLock(folder, tell);
   await requireNew(cluster, folder);
   const kubeconfig = kubeconfigTarget(flags.kubeconfig);
+  for (const notice of file.notices) notify(notice);
   for (const notice of config.notices) tell(`WARNING: ${notice}`);
   tell(`Creating cluster "${cluster}" as kubelab lab "${folder.name}" ...`);
   const options = {
@@ -34,6 +41,7 @@ export async function createCluster(flags: KindFlags, report: Reporter): Promise
     // kind only warns when --wait expires, so a short one must not make the creation fail.
     settings: { wait: Math.ceil(Math.max(flags.wait ?? 0, READY_MS)) },
     config: { ...config, notices: [] },
+    notify,
     kindCluster: cluster,
     insteadOfHollow: `set ${DRIVER_VARIABLE}=hollow for nodes that only simulate pods`,
     hasLock: true,
@@ -47,9 +55,9 @@ export async function createCluster(flags: KindFlags, report: Reporter): Promise
   });
   await addKindContext(lab, kubeconfig, false);
   const context = contextOf(cluster);
-  const file = flags.kubeconfig ? ` --kubeconfig ${shellQuote(flags.kubeconfig)}` : '';
+  const flag = flags.kubeconfig ? ` --kubeconfig ${shellQuote(flags.kubeconfig)}` : '';
   tell(`Set kubectl context to "${context}"`);
-  tell(`You can now use your cluster with:\n\nkubectl cluster-info --context ${context}${file}\n`);
+  tell(`You can now use your cluster with:\n\nkubectl cluster-info --context ${context}${flag}\n`);
   tell(`To see it in the dashboard, run "kubelab open --name ${folder.name}".`);
 }
 

@@ -1,7 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
 import { inTurns, logFault, type MemberStatus, type OpenLab, operate, setDown } from '@kubelab/lab';
-import { canListen, claimOf, ensurePki, flushLab, writeClaim, writeNodeFiles } from '@kubelab/lab/folder';
+import {
+  canListen,
+  claimOf,
+  ensurePki,
+  flushLab,
+  writeClaim,
+  writeComponentFiles,
+  writeNodeFiles,
+} from '@kubelab/lab/folder';
 import {
   describeLab,
   firstToStart,
@@ -115,7 +123,10 @@ function startSteps(
   const { managesMembers, hasEmbeddedEtcd, hasBuiltInRoles, hasBuiltInCni, canBeSaved } = describeLab(plan);
   const withoutPlugin: string[] = [];
   const steps: (Step | false)[] = [
-    managesMembers && { title: 'Creating certificates', run: () => writeNodeFiles(lab) },
+    managesMembers && {
+      title: 'Creating certificates',
+      run: () => Promise.all([writeNodeFiles(lab), writeComponentFiles(lab)]),
+    },
     { title: `Preparing the network (${plan.driver})`, run: (tell) => driver.prepare(lab, tell) },
     { title: `Starting ${first.length} members`, run: () => driver.start(lab, first) },
     // A light lab is ready in about the time that the etcd client takes to load.

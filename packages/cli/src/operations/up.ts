@@ -5,6 +5,7 @@ import {
   describeDriver,
   describeLab,
   extendPlan,
+  kubeProxyOptionsOf,
   type LabConfig,
   type LabPlan,
   type LabRequest,
@@ -16,6 +17,7 @@ import { usableDriver } from '../up/choose-driver.ts';
 import { chooseParts } from '../up/choose-parts.ts';
 import { chooseRuntime } from '../up/choose-runtime.ts';
 import { requireCniSupport } from '../up/cni.ts';
+import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
 import type { UpFlags } from '../up/flags.ts';
 import { proxyChoice, requireProxyMode } from '../up/proxy-mode.ts';
 import { requestOf, requireHosts, requireRoom } from '../up/request.ts';
@@ -29,6 +31,8 @@ export interface UpOptions {
   readonly settings: UpFlags;
   /** Its notices are reported once the settings are known to be valid. */
   readonly config: LabConfig;
+  /** Reports a setting that has no effect. The default is the reporter's `info`. */
+  readonly notify?: (notice: string) => void;
   /** The name of the cluster, if `kubelab kind` creates the lab. */
   readonly kindCluster?: string;
   /** If set, a machine that can only run hollow nodes is an error with this hint. */
@@ -82,27 +86,36 @@ async function extendLab(folder: LabFolder, state: LabState, request: LabRequest
 
 /** Validates the settings, and chooses the driver, the container runtime and the programs of the control plane. */
 async function resolveRequest(
-  { name, settings, config, kindCluster, insteadOfHollow }: UpOptions,
+  { name, settings, config: given, kindCluster, insteadOfHollow, notify }: UpOptions,
   current: LabPlan | undefined,
   report: Reporter,
 ): Promise<{ readonly request: LabRequest; readonly isFallback: boolean }> {
-  const wanted = { ...requestOf(name, settings, config, current), kindCluster };
+  const wanted = { ...requestOf(name, settings, given, current), kindCluster };
   requireRoom(wanted);
-  const proxy = proxyChoice(settings, current);
+  const tell = notify ?? report.info;
   if (current !== undefined) requireCapability(current, 'hasControlPlane', 'choose another --name');
-  for (const notice of config.notices) report.info(notice);
+  for (const notice of given.notices) tell(notice);
   for (const warning of featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []))
-    report.info(`warning: ${warning}`);
+    tell(notify === undefined ? `warning: ${warning}` : warning);
   const choice = { mayInstall: settings.yes === true, report, insteadOfHollow };
   const driver = current?.driver ?? (await usableDriver(wanted.driver, choice));
   requireCniSupport({ ...wanted, driver });
   requireHosts(driver, wanted, current);
-  await requireProxyMode({ ...proxy, driver }, choice);
+  const config = withinDriverLimits(given, describeDriver(driver), tell);
+  const proxy = proxyChoice(settings, { ...current, ...kubeProxyOptionsOf(config) });
+  await requireProxyMode({ ...proxy, driver, kindCluster }, choice);
   const parts = await chooseParts(settings, config, { ...wanted, driver }, current, report.warn);
   const runtime =
-    wanted.runtime ?? (current === undefined ? await chooseRuntime(driver, report.info) : undefined);
+    wanted.runtime ??
+    (current === undefined
+      ? ((await chooseRuntime(driver, report.info)) ?? (needsContainerd(config) ? 'containerd' : undefined))
+      : undefined);
+  if (needsContainerd(config) && runtime !== 'containerd')
+    tell(
+      'config_path and mirrors of registries other than Docker Hub are ignored: the nodes do not run containerd',
+    );
   return {
-    request: { ...wanted, ...proxy, driver, runtime, parts },
+    request: { ...wanted, ...proxy, driver, runtime, parts, nodeSettings: config.nodes },
     isFallback: wanted.driver === undefined && !describeDriver(driver).hasContainers,
   };
 }

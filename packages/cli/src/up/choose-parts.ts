@@ -1,8 +1,11 @@
 import { execFile } from 'node:child_process';
+import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type Flags, type FlagSpecs, UsageError } from '@kubelab/component-base';
 import {
+  AUDIT_LOG,
+  componentFiles,
   isSetByLab,
   isUpstream,
   type LabConfig,
@@ -110,6 +113,8 @@ export async function chooseParts(
       `the control plane of lab "${current.name}" runs in containers, whose flags cannot be changed`,
       'choose another --name',
     );
+  const componentMounts = config.componentMounts ?? current?.componentMounts;
+  requireFiles({ extraArgs, componentMounts }, wanted);
   const versions: Partial<Record<Part, ProgramVersion>> = {};
   for (const part of PARTS) {
     const version = await checkArgs(part, upstream[part], extraArgs[part]);
@@ -117,7 +122,30 @@ export async function chooseParts(
   }
   for (const warning of checkVersions(versions, extraArgs)) warn(`warning: ${warning}`);
   if (current === undefined && store !== undefined) await requireUnusedStore(store);
-  return { upstream: unlessEmpty(upstream), store, extraArgs: unlessEmpty(extraArgs) };
+  return {
+    upstream: unlessEmpty(upstream),
+    store,
+    extraArgs: unlessEmpty(extraArgs),
+    ...(componentMounts && { componentMounts }),
+  };
+}
+
+/** Without this check, a missing file would be mounted as a new, empty folder. */
+function requireFiles({ extraArgs, componentMounts }: PartChoices, { controlPlanePods }: Wanted): void {
+  if (componentMounts !== undefined && controlPlanePods === true)
+    throw new UsageError(
+      'a control plane that runs as pods cannot use the files of a kind configuration',
+      'remove "--control-plane pods"',
+    );
+  for (const part of PARTS)
+    for (const { flag, path, mount } of componentFiles(
+      extraArgs?.[part] ?? {},
+      componentMounts?.[part] ?? [],
+    ))
+      if (flag !== AUDIT_LOG && statSync(mount.hostPath, { throwIfNoEntry: false })?.isFile() !== true)
+        throw new UsageError(
+          `--${flag}=${path} of ${PROGRAM_NAMES[part]}: file not found: ${mount.hostPath}`,
+        );
 }
 
 function unlessEmpty<T extends object>(value: T): T | undefined {

@@ -42,8 +42,8 @@ runtimeConfig: {api/beta: Off}`);
 
 test("a node's patch can have several documents", async () => {
   const patch =
-    'kind: ClusterConfiguration\netcd: {}\n---\nnodeRegistration: {kubeletExtraArgs: {node-labels: a=b}}';
+    'kind: ClusterConfiguration\nclusterName: a\n---\nkind: InitConfiguration\nnodeRegistration: {kubeletExtraArgs: {node-labels: a=b}}';
   const { nodes, notices } = await kind(`nodes: [{kubeadmConfigPatches: [${JSON.stringify(patch)}]}]`);
   assert.equal(nodes?.[0]?.labels?.['a'], 'b');
-  assert.match(notices.join(), /etcd of ClusterConfiguration is ignored/);
+  assert.match(notices.join(), /clusterName of ClusterConfiguration is ignored/);
 });

@@ -32,7 +32,7 @@ export function proxyChoice(flags: UpFlags, current: KubeProxyOptions | undefine
 
 /** Checks that this machine supports the kube-proxy mode, and installs ipvsadm if the netns driver needs it. */
 export async function requireProxyMode(
-  { driver, proxyMode }: Pick<LabPlan, 'driver' | 'proxyMode'>,
+  { driver, proxyMode, kindCluster }: Pick<LabPlan, 'driver' | 'proxyMode' | 'kindCluster'>,
   choice: Choice,
   hasIpvs = kernelHasIpvs,
 ): Promise<void> {
@@ -44,7 +44,10 @@ export async function requireProxyMode(
   const engine = needsEngine ? await findEngine() : undefined;
   // The kernel of the engine's virtual machine cannot be inspected from here, so kube-proxy itself has to report what is missing.
   if (engine?.state === 'running' && !engine.isHere) return;
-  const workaround = 'use "kubelab up --proxy-mode nftables" instead';
+  const workaround =
+    kindCluster === undefined
+      ? 'use "kubelab up --proxy-mode nftables" instead'
+      : 'set the mode of kube-proxy to nftables instead';
   if (engine?.state === 'running' && engine.mode === 'rootless')
     throw new Error(`ipvs mode needs root, but the engine is rootless; ${workaround}`);
   if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${workaround}`);

@@ -16,6 +16,7 @@ import {
   type LabRequest,
   type MemberKind,
   membersOf,
+  type NodeMount,
   NODES_MAX,
   workerCount,
 } from '@kubelab/lab/plan';
@@ -23,7 +24,6 @@ import { TIMINGS } from '../completion/suggestions.ts';
 import { invalidValue, oneOf } from '../core/flag-values.ts';
 import { expandK3dVariables } from '../core/k3d-config.ts';
 import { readKubeletArgs } from '../core/kubelet-args.ts';
-import { readLabConfig } from '../core/lab-config.ts';
 import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.ts';
 import { cniChoice } from './cni.ts';
 import { WrongDriverError } from './errors.ts';
@@ -46,13 +46,21 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
 }
 
 export async function configOfText(text: string, path: string): Promise<LabConfig> {
-  const { yamlValue, yamlValues } = await import('../yaml-file.ts');
+  const { contentOf, yamlDocuments, yamlValue } = await import('../yaml-file.ts');
+  const { readLabConfig } = await import('../core/lab-config.ts');
   const expanded = expandK3dVariables(text, process.env);
+  // kind accepts duplicate keys in a patch.
   const config = readLabConfig(yamlValue(expanded.text, path), path, (patch) =>
-    yamlValues(patch, `${path}: a patch`),
+    yamlDocuments(patch, `${path}: a patch`)
+      .map((document) => contentOf(document, `${path}: a patch`))
+      .filter((value) => value !== null),
   );
   const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), expandHome(file, path));
-  const { registries, nodes, store, upstreamDir } = config;
+  const { registries, nodes, store, upstreamDir, componentMounts } = config;
+  const placed = (mounts: readonly NodeMount[] | undefined) =>
+    mounts?.map((mount) =>
+      mount.isInLab === true ? mount : { ...mount, hostPath: absolute(mount.hostPath) },
+    );
   const ifNamed = (file: string | undefined) => file && absolute(file);
   return {
     ...config,
@@ -64,10 +72,10 @@ export async function configOfText(text: string, path: string): Promise<LabConfi
       keyFile: ifNamed(store.keyFile),
     },
     notices: [...expanded.notices, ...config.notices],
-    nodes: nodes?.map((node) => ({
-      ...node,
-      mounts: node.mounts?.map((mount) => ({ ...mount, hostPath: absolute(mount.hostPath) })),
-    })),
+    nodes: nodes?.map((node) => ({ ...node, mounts: placed(node.mounts) })),
+    componentMounts:
+      componentMounts &&
+      Object.fromEntries(Object.entries(componentMounts).map(([part, mounts]) => [part, placed(mounts)])),
     registries: registries && { ...registries, certificates: registries.certificates?.map(absolute) },
   };
 }
@@ -151,6 +159,7 @@ export function requestOf(
     insecurePort: count('insecure-port', flags['insecure-port'] ?? config.insecurePort, PORT_MAX),
     apiPort: config.apiPort,
     listen: apiListener(flags.listen ?? config.apiAddress),
+    certSans: config.certSans,
     nodeSettings: config.nodes,
     kubeletExtraArgs: { ...config.kubeletExtraArgs, ...readKubeletArgs(flags['kubelet-arg'] ?? []) },
     network: config.network,
@@ -269,15 +278,13 @@ function apiListener(address: string | undefined): ApiListener | undefined {
   if (address === undefined) return undefined;
   if (address === '127.0.0.1' || address === 'localhost')
     return { address: '127.0.0.1', names: ['127.0.0.1'] };
-  const own = Object.entries(networkInterfaces()).flatMap(([name, list]) =>
-    INNER.test(name)
-      ? []
-      : (list ?? [])
-          .filter(({ family, internal }) => family === 'IPv4' && !internal)
-          .map((each) => each.address),
+  const all = Object.entries(networkInterfaces()).flatMap(([name, list = []]) =>
+    list.filter(({ family, internal }) => family === 'IPv4' && !internal).map((each) => ({ ...each, name })),
   );
-  if (address === ANY && own.length > 0) return { address, names: own };
-  if (own.includes(address)) return { address, names: [address] };
+  const own = all.filter(({ name }) => !INNER.test(name)).map((each) => each.address);
+  if (address === ANY) return own.length > 0 ? { address, names: own } : apiListener('127.0.0.1');
+  // The address of an engine's bridge makes the API reachable from containers.
+  if (all.some((each) => each.address === address)) return { address, names: [address] };
   throw new UsageError(
     `"${address}" is not an IPv4 address of this machine`,
     own.length === 0

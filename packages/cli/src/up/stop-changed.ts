@@ -26,6 +26,7 @@ async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
       plan.upstream,
       plan.store,
       plan.extraArgs,
+      plan.componentMounts,
       kubeProxyOptionsOf(plan),
       plan.clusterCidr,
       clocksOfLab(plan),
@@ -54,9 +55,10 @@ async function renewBalancer(lab: OpenLab, before: LabPlan): Promise<void> {
   if (running) await lab.driver.stop(lab, balancer);
 }
 
-/** If the API's external address has changed, stops the API servers and the load balancer, and deletes the certificates that list it. */
+/** If the API's address or names have changed, stops the API servers and the load balancer, and deletes the servers' certificates. */
 async function renewListener({ folder, plan, driver, ...lab }: OpenLab, before: LabPlan): Promise<void> {
-  if (JSON.stringify(before.listen) === JSON.stringify(plan.listen)) return;
+  const names = ({ listen, certSans }: LabPlan) => JSON.stringify([listen, certSans]);
+  if (names(before) === names(plan)) return;
   const states = await driver.status({ folder, plan });
   for (const member of [...membersOf(plan, 'lb'), ...membersOf(plan, 'apiserver')]) {
     if (states.get(member.name)?.state === 'running') await driver.stop({ folder, plan, ...lab }, member);

@@ -1,4 +1,5 @@
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import { extraArgsOf } from './component-files.ts';
 import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { describeLab, describeMember } from './description.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
@@ -46,7 +47,7 @@ export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPa
   if (!isPart(kind)) return words;
   const { program } = describeMember(plan, member);
   const all = program === undefined ? words : [program, ...upstreamFlags(plan, kind, words.slice(1), paths)];
-  return withArgs(all, plan.extraArgs?.[kind]);
+  return withArgs(all, extraArgsOf(plan, member, paths));
 }
 
 function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
@@ -373,7 +374,8 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
     'bootstrap-kubeconfig': remote === undefined ? undefined : `${paths.config}/bootstrap-kubelet.conf`,
     ...gates(plan),
   });
-  return [...flags, ...args.map(([name, value]) => `--kubelet-arg=${name}=${value}`)];
+  const proxyArgs = flagList(member.node?.kubeProxyArgs ?? {}, '--kube-proxy-arg=');
+  return [...flags, ...args.map(([name, value]) => `--kubelet-arg=${name}=${value}`), ...proxyArgs];
 }
 
 const gates = ({ featureGates }: LabPlan) => ({ 'feature-gates': featureGates?.join(',') });

@@ -45,6 +45,8 @@ export interface LabOptions extends KubeProxyOptions {
   readonly insecurePort?: number | undefined;
   /** An address other than loopback on which the API is served. */
   readonly listen?: ApiListener | undefined;
+  /** More DNS names and IP addresses for the API servers' certificates. */
+  readonly certSans?: readonly string[] | undefined;
   readonly registries?: RegistrySettings | undefined;
   /** `Name=true`, for all members; `group/version=true`, for the API servers. */
   readonly featureGates?: readonly string[] | undefined;

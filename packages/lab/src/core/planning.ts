@@ -177,7 +177,9 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
 function optionsOf(request: LabRequest): LabOptions {
   const { insecurePort, listen, registries, featureGates, runtimeConfig, keptLogs, historyMs } = request;
   const options = { insecurePort, listen, registries, featureGates, runtimeConfig, keptLogs, historyMs };
-  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  const given = Object.entries({ ...options, certSans: request.certSans }).filter(
+    ([, value]) => value !== undefined,
+  );
   return { ...Object.fromEntries(given), ...kubeProxyOptionsOf(request) };
 }
 

@@ -1,4 +1,5 @@
-import type { OutsideStore, Part, PartArgs } from './upstream.ts';
+import type { KubeProxyOptions } from './kube-proxy-options.ts';
+import type { OutsideStore, Part, PartArgs, PartMounts } from './upstream.ts';
 
 export type DriverName = 'docker' | 'netns' | 'hollow';
 export type Timings = 'lab' | 'light' | 'kubernetes';
@@ -23,6 +24,8 @@ export interface NodeSettings {
   readonly ports?: readonly NodePort[] | undefined;
   /** The node's kubelet flags. The field is named as in kubeadm's configuration. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
+  /** Flags for the node's kube-proxy, which only kind files set. */
+  readonly kubeProxyArgs?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Kubelet flags that the user sets for a node, such as `max-pods: "20"`. */
@@ -33,6 +36,8 @@ export interface NodeMount {
   readonly hostPath: string;
   readonly containerPath: string;
   readonly readOnly: boolean;
+  /** True if `hostPath` is relative to the lab's folder. */
+  readonly isInLab?: boolean | undefined;
 }
 
 /** A port of the machine that is forwarded to the node. */
@@ -53,6 +58,10 @@ export interface LabNetwork {
 export interface RegistrySettings {
   /** URLs of mirrors of Docker Hub. */
   readonly mirrors?: readonly string[] | undefined;
+  /** URLs of mirrors of other registries, by their host. `_default` stands for all others. Only for containerd. */
+  readonly hostMirrors?: Readonly<Record<string, readonly string[]>> | undefined;
+  /** A folder on the nodes with a `HOST/hosts.toml` for each registry. Only for containerd. */
+  readonly hostsDir?: string | undefined;
   /** The `host:port` of registries without TLS, or with a certificate of an unknown CA. */
   readonly insecure?: readonly string[] | undefined;
   /** PEM files of private certificate authorities. */
@@ -63,7 +72,7 @@ export interface RegistrySettings {
 }
 
 /** The settings of a configuration file. Flags take precedence. */
-export interface LabConfig {
+export interface LabConfig extends KubeProxyOptions {
   readonly name?: string | undefined;
   readonly driver?: DriverName | undefined;
   readonly light?: boolean | undefined;
@@ -80,6 +89,8 @@ export interface LabConfig {
   readonly upstreamDir?: string | undefined;
   readonly store?: OutsideStore | undefined;
   readonly extraArgs?: PartArgs | undefined;
+  readonly componentMounts?: PartMounts | undefined;
+  readonly certSans?: readonly string[] | undefined;
   readonly insecurePort?: number | undefined;
   readonly apiPort?: number | undefined;
   /** An address of this machine on which others reach the API. */
@@ -93,6 +104,8 @@ export interface LabConfig {
   readonly runtimeConfig?: readonly string[] | undefined;
   /** The folder that relative paths start from, if it is not the file's. */
   readonly pathsFrom?: string | undefined;
+  /** The ports that kind would publish on all interfaces, and a lab only on loopback. */
+  readonly loopbackPorts?: readonly NodePort[] | undefined;
   /** A message for each setting in the file that kubelab does not support. */
   readonly notices: readonly string[];
 }

@@ -1,4 +1,5 @@
 import { UsageError } from '@kubelab/component-base';
+import type { NodeMount } from './settings.ts';
 
 /** The kinds of members that can run the upstream programs of Kubernetes and etcd. */
 export const PARTS = ['etcd', 'apiserver', 'scheduler', 'controller-manager'] as const;
@@ -22,6 +23,9 @@ export interface OutsideStore {
 /** Extra flags that the user sets for each kind of member. */
 export type PartArgs = Readonly<Partial<Record<Part, Readonly<Record<string, string>>>>>;
 
+/** The paths of the machine that each kind of member sees, for the files in its extra flags. */
+export type PartMounts = Readonly<Partial<Record<Part, readonly NodeMount[]>>>;
+
 /** Which control plane components run upstream's programs, and their extra flags. A default lab has none of these fields. */
 export interface PartChoices {
   /** The path of each upstream program. */
@@ -29,6 +33,7 @@ export interface PartChoices {
   /** An external etcd. The lab then has no etcd members. */
   readonly store?: OutsideStore | undefined;
   readonly extraArgs?: PartArgs | undefined;
+  readonly componentMounts?: PartMounts | undefined;
 }
 
 export function isPart(kind: string): kind is Part {

@@ -1,5 +1,13 @@
 /** A lab's plan, and everything that is derived from it without I/O: addresses, command lines and timings. */
 export { COMPOSE_LAB, COMPOSE_PORTS, composePlan } from '../compose/plan.ts';
+export {
+  AUDIT_LOG,
+  componentFiles,
+  isWithin,
+  KUBEADM_PKI,
+  MEMBER_ADDRESS,
+  mountAt,
+} from '../core/component-files.ts';
 export { controlPlaneNodes, hostedBy, workerCount } from '../core/control-plane-pods.ts';
 export {
   describeDriver,

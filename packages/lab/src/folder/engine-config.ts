@@ -10,10 +10,10 @@ import {
   proxyVariables,
   withoutLoopback,
 } from '../core/proxies.ts';
-import type { NodeMount } from '../core/settings.ts';
+import type { NodeMount, RegistrySettings } from '../core/settings.ts';
 
 /** The content of a node's `node.json`: the registry settings of its engine, and the host folders to mount. */
-export interface EngineSettings {
+export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | 'hostsDir'> {
   readonly mounts?: readonly NodeMount[] | undefined;
   readonly registryMirrors?: readonly string[] | undefined;
   readonly insecureRegistries?: readonly string[] | undefined;

@@ -66,6 +66,8 @@ export function engineSettings(
   return {
     registryMirrors: registries.mirrors,
     insecureRegistries: registries.insecure,
+    hostMirrors: plan.registries?.hostMirrors,
+    hostsDir: plan.registries?.hostsDir,
     env: { ...proxyVariables({ ...registries, noProxy }), SSL_CERT_DIR: `${SYSTEM_CERTIFICATES}:${certs}` },
     // For a node in a container, the machine's engine mounts the folders.
     mounts: describeMember(plan, node).runsAs === 'container' ? undefined : node.node?.mounts,

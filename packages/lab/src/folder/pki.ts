@@ -54,6 +54,7 @@ export function labPkiPlan(plan: LabPlan): PkiPlan {
     internalServer: `https://${inside(balancer, 'rest')}`,
     apiServiceIp: nthAddress(plan.serviceCidr, 1),
     clusterDomain: plan.clusterDomain,
+    apiNames: plan.certSans,
     tokenKey,
   };
 }

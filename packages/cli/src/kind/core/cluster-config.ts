@@ -2,7 +2,7 @@
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { DRIVER_NAMES, type DriverName, type LabConfig } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
-import { CONTROL_PLANE, PROXY_MODE_HINT } from '../../core/kind-config.ts';
+import { CONTROL_PLANE } from '../../core/node-settings.ts';
 import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './names.ts';
 
 export const DRIVER_VARIABLE = 'KUBELAB_KIND_DRIVER';
@@ -42,9 +42,7 @@ export function clusterConfig(
   const roles = nodes.map(({ labels = {} }) => (CONTROL_PLANE in labels ? 'control-plane' : 'worker'));
   if (!roles.includes('control-plane')) throw new Error('must have at least one control-plane node');
   const names = nodeNamesOf(cluster, roles);
-  const notices = [...new Set(file.notices)].map((notice) =>
-    notice.replace(PROXY_MODE_HINT, 'kube-proxy runs in its default mode'),
-  );
+  const notices = [...file.notices];
   if (names[0] !== `${cluster}-${roles[0]}`)
     notices.push(
       `the cluster name is too long or not valid for host names, so the first node is named "${names[0]}"`,
@@ -61,7 +59,7 @@ export function clusterConfig(
     light: driver === 'hollow',
     // Tests that were written for kind do not expect a busy node to lose its pods within seconds.
     timings: 'kubernetes',
-    nodes: nodes.map((node, index) => ({ ...node, name: names[index] })),
+    nodes: nodes.map((node, index) => ({ ...node, name: node.name ?? names[index] })),
     notices,
   };
   return { cluster, config };

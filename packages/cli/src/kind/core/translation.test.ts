@@ -122,7 +122,11 @@ suite("kind's names", () => {
 
 suite('the lab of a cluster', () => {
   const labOf = (text: string, flags = {}, env = {}) =>
-    clusterConfig(readKindConfig(parse(text), 'kind.yaml', parse), flags, env).config;
+    clusterConfig(
+      readKindConfig(parse(text), 'kind.yaml', (patch) => [parse(patch)]),
+      flags,
+      env,
+    ).config;
 
   test('by default it has one schedulable node and the timings of Kubernetes', () => {
     for (const text of [DEFAULT_CONFIG, 'nodes: []']) {

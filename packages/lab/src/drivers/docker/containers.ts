@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import { quantityValue } from '@kubelab/api/quantity';
+import { componentMounts, hostPathOf } from '../../core/component-files.ts';
 import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hasIpv6 } from '../../core/ip-family.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan } from '../../core/plan.ts';
+import type { NodeMount } from '../../core/settings.ts';
 import type { MemberState } from '../driver.ts';
 import { LABELS } from './objects.ts';
 import { sharedCommand, sharingWith } from './shared-container.ts';
@@ -30,6 +32,8 @@ export const NODE_ENTRY = ['sh', REAPER, 'sh', MEMBER] as const;
 export interface ContainerContext {
   readonly image: string;
   readonly labels: readonly string[];
+  /** The lab's folder on the machine. */
+  readonly folder: string;
   /** The folder on the machine with a member's certificates and kubeconfigs. */
   config(member: string): string;
   /** On the machine: a node's `/etc/kubernetes`, with the manifests of its static pods. */
@@ -104,6 +108,10 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
     ['--log-driver', 'json-file', '--log-opt', 'max-size=20m', '--log-opt', 'max-file=2'],
     sharing.flatMap((each) => ['--volume', `${context.config(each.name)}:${containerPaths(each).config}:ro`]),
+    bindMounts(
+      sharing.flatMap(({ kind }) => componentMounts(plan, kind)),
+      context,
+    ),
     ['--security-opt', WITHOUT_SELINUX_LABEL],
     sharing.flatMap((each) => [...publishedPorts(each), ...apiPublish(plan, each)]),
   ].flat();
@@ -123,7 +131,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
         ...volumeMount(sharedVolumeName(plan), SHARED_VOLUMES, context.labels),
         ...nodeWords(plan, member, context),
         ...hostedWords(plan, member, context),
-        ...extras(member),
+        ...extras(member, context),
       );
       return [...words, '--entrypoint', program, context.image, ...entry, ...command];
     }
@@ -209,16 +217,21 @@ export function sharedVolumeName(plan: LabPlan): string {
 }
 
 /** Folders and ports of the machine that the configuration asks for. */
-function extras({ node }: MemberPlan): string[] {
-  const mounts = (node?.mounts ?? []).flatMap((mount) => [
-    '--volume',
-    `${mount.hostPath}:${mount.containerPath}${mount.readOnly ? ':ro' : ''}`,
-  ]);
+function extras({ node }: MemberPlan, context: ContainerContext): string[] {
+  const mounts = bindMounts(node?.mounts ?? [], context);
   const ports = (node?.ports ?? []).flatMap((port) => [
     '--publish',
     `${port.listenAddress}:${port.hostPort}:${port.containerPort}/${port.protocol.toLowerCase()}`,
   ]);
   return [...mounts, ...ports];
+}
+
+/** Members that share a container may have the same mount, which the engine would reject. */
+function bindMounts(mounts: readonly NodeMount[], { folder }: ContainerContext): string[] {
+  return [...new Map(mounts.map((mount) => [mount.containerPath, mount])).values()].flatMap((mount) => [
+    '--volume',
+    `${hostPathOf(mount, folder)}:${mount.containerPath}${mount.readOnly ? ':ro' : ''}`,
+  ]);
 }
 
 function nodeWords(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {

@@ -29,6 +29,7 @@ const plan = planLab(request, allocator);
 const context: ContainerContext = {
   image: 'kubelab:1',
   labels: ['kubelab.lab=lab', 'kubelab.id=1'],
+  folder: '/labs/lab',
   config: (member) => `/labs/lab/members/${member}`,
   manifests: (node) => `/labs/lab/data/${node}/etc/kubernetes`,
   images: '/labs/lab/images',

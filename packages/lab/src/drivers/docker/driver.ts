@@ -96,6 +96,7 @@ export class DockerDriver implements Driver {
     const context: ContainerContext = {
       image: await ensureImage(() => undefined),
       labels: await labLabels(lab),
+      folder: folder.path,
       config: (member) => folder.config(member),
       manifests: (node) => nodeConfigFolder(lab, node),
       images: folder.images,

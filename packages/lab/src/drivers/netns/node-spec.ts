@@ -1,5 +1,6 @@
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { hostPathOf } from '../../core/component-files.ts';
 import { controlPlaneNodes } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
 import { findMember, LESSON_NODES, machineName, type MemberPlan } from '../../core/plan.ts';
@@ -35,7 +36,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     args: [...namespaces, ...enterNetwork, ...setUp, entry.command, ...entry.args],
     env: {
       KUBELAB_ALLOWED: findMember(plan, LESSON_NODES[0]) === undefined ? '' : ownCode(init).join('\n'),
-      KUBELAB_MOUNTS: (node.node?.mounts ?? []).map(({ hostPath }) => hostPath).join('\n'),
+      KUBELAB_MOUNTS: (node.node?.mounts ?? []).map((mount) => hostPathOf(mount, folder.path)).join('\n'),
       KUBELAB_BUNDLES:
         entry.args.flatMap((word) => /^\/.*\/\.cache\/members(?=\/)/.exec(word) ?? [])[0] ?? '',
     },

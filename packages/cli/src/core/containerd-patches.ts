@@ -1,0 +1,97 @@
+/** Translates the `containerdConfigPatches` of a kind file into the registry settings of a lab. Pure. */
+import { errorMessage, UsageError } from '@kubelab/component-base';
+import type { RegistrySettings } from '@kubelab/lab/plan';
+import type { Fields } from './fields.ts';
+import { isTree } from './kubeadm/documents.ts';
+import type { ParseYaml } from './kubeadm/patches.ts';
+import { readToml, type TomlSetting } from './toml.ts';
+
+/** The names of the CRI plugin in the versions of containerd's configuration. */
+const CRI_PLUGIN = /^(cri|io\.containerd\.(grpc\.v1\.cri|cri\.v1\.(images|runtime)))$/;
+
+/** Settings of the CRI plugin with the values that kubelab's nodes behave like. Both cgroup drivers enforce the same limits. */
+const ALWAYS: Readonly<Record<string, readonly string[]>> = {
+  enable_cdi: ['true'],
+  cdi_spec_dirs: ['/etc/cdi,/var/run/cdi'],
+  'containerd.snapshotter': ['overlayfs'],
+  'containerd.default_runtime_name': ['runc'],
+  'containerd.discard_unpacked_layers': ['false'],
+  'containerd.runtimes.runc.runtime_type': ['io.containerd.runc.v2'],
+  'containerd.runtimes.runc.options.SystemdCgroup': ['true', 'false'],
+};
+
+const REGISTRY_HOST = /^\w[\w.-]*(:\d+)?$/;
+
+export function containerdRegistries(
+  fields: Fields,
+  parseYaml: ParseYaml,
+  tell: (notice: string) => void,
+): RegistrySettings | undefined {
+  const hostMirrors: Record<string, string[]> = {};
+  const insecure: string[] = [];
+  let hostsDir: string | undefined;
+  for (const { keys, value } of readSettings(fields, parseYaml)) {
+    const isOfCri = keys[0] === 'plugins' && CRI_PLUGIN.test(keys[1] ?? '');
+    const own = isOfCri ? keys.slice(2) : keys;
+    const path = own.join('.');
+    const [, , host = ''] = own;
+    const text = String(value);
+    const ignore = (why: string) => tell(`containerdConfigPatches: ${path} is ignored: ${why}`);
+    if (path === 'version' || keys[0] === 'debug') continue;
+    if (isOfCri && Object.hasOwn(ALWAYS, path) && ALWAYS[path]?.includes(text) === true) continue;
+    if (isOfCri && path === 'registry.config_path') hostsDir = text || undefined;
+    else if (path === `registry.mirrors.${host}.endpoint` && (host === '*' || REGISTRY_HOST.test(host))) {
+      const urls = text.split(',').map((url) => (url.includes('://') ? url : `https://${url}`));
+      hostMirrors[host === '*' ? '_default' : host] = urls;
+      for (const url of urls.filter(namesContainer))
+        tell(
+          `containerdConfigPatches: nodes are not on the Docker network "kind", so they may not reach ${url}`,
+        );
+    } else if (path === `registry.configs.${host}.tls.insecure_skip_verify` && REGISTRY_HOST.test(host)) {
+      if (text === 'true') insecure.push(host);
+    } else if (path.startsWith(`registry.configs.${host}.auth.`)) ignore('use imagePullSecrets instead');
+    else ignore('kubelab has no equivalent');
+  }
+  const { 'docker.io': mirrors, ...others } = hostMirrors;
+  const registries = {
+    ...(mirrors !== undefined && { mirrors }),
+    ...(insecure.length > 0 && { insecure }),
+    ...(Object.keys(others).length > 0 && { hostMirrors: others }),
+    ...(hostsDir !== undefined && { hostsDir }),
+  };
+  return Object.keys(registries).length === 0 ? undefined : registries;
+}
+
+function namesContainer(url: string): boolean {
+  return /^\w+:\/\/(?!localhost\b)[\w-]+(:|\/|$)/.test(url);
+}
+
+function readSettings(fields: Fields, parseYaml: ParseYaml): TomlSetting[] {
+  const read = (name: string, parse: (text: string) => TomlSetting[]) =>
+    fields.list(name, (text, path) => {
+      try {
+        if (typeof text !== 'string') throw new Error('expected a string');
+        return parse(text);
+      } catch (error) {
+        throw new UsageError(`${path}: ${errorMessage(error)}`);
+      }
+    }) ?? [];
+  return [
+    ...read('containerdConfigPatches', readToml),
+    ...read('containerdConfigPatchesJSON6902', (text) => parseYaml(text).flat().flatMap(ofOperation)),
+  ].flat();
+}
+
+/** An operation without a value, such as `remove`, is reported like a setting that has no equivalent. */
+function ofOperation(operation: unknown): TomlSetting[] {
+  if (!isTree(operation) || typeof operation['path'] !== 'string') throw new Error('expected a JSON patch');
+  const keys = operation['path'].split('/').slice(1);
+  const leaves = (at: readonly string[], value: unknown): TomlSetting[] =>
+    isTree(value)
+      ? Object.entries(value).flatMap(([key, inner]) => leaves([...at, key], inner))
+      : [{ keys: at, value }];
+  if (operation['op'] === 'test') return [];
+  return operation['value'] === undefined
+    ? [{ keys: [...keys, `(${String(operation['op'])})`], value: '' }]
+    : leaves(keys, operation['value']);
+}

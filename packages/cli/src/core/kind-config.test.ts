@@ -1,0 +1,212 @@
+import assert from 'node:assert/strict';
+import { suite, test } from 'node:test';
+import { describeDriver } from '@kubelab/lab/plan';
+import { withinDriverLimits } from '../up/driver-limits.ts';
+import { configOfText } from '../up/request.ts';
+import { readToml } from './toml.ts';
+
+const TAINT = 'node-role.kubernetes.io/control-plane:NoSchedule';
+const read = (file: object) => configOfText(JSON.stringify({ kind: 'Cluster', ...file }), 'kind.yaml');
+const patched = (...kubeadmConfigPatches: string[]) => read({ kubeadmConfigPatches });
+const cluster = (fields: string) => `{kind: ClusterConfiguration, ${fields}}`;
+const apiArgs = (args: string) => cluster(`apiServer: {extraArgs: ${args}}`);
+const versioned = (version: string, patch: string) =>
+  `{apiVersion: kubeadm.k8s.io/${version}, ${patch.slice(1)}`;
+
+suite('kubeadm patches', () => {
+  test("the cluster's patches apply before the node's, and merge patches before JSON patches", async () => {
+    const add = '[{op: add, path: /apiServer/extraArgs/-, value: {name: oidc-client-id, value: json}}]';
+    const { extraArgs, certSans, network, notices } = await read({
+      kubeadmConfigPatchesJSON6902: [{ kind: 'ClusterConfiguration', patch: add }],
+      kubeadmConfigPatches: [
+        `${apiArgs('{event-ttl: 1m, api-audiences: a, v: 5}')}\n---\n${cluster('apiServer: {certSANs: [a.test]}')}`,
+        cluster('networking: {serviceSubnet: 10.50.0.0/16}'),
+      ],
+      nodes: [
+        {
+          kubeadmConfigPatches: [
+            apiArgs('[{name: event-ttl, value: 2m}, {name: api-audiences, value: null}]'),
+            cluster('apiServer: {certSANs: [192.0.2.1]}'),
+          ],
+        },
+      ],
+    });
+    assert.deepEqual(extraArgs, { apiserver: { 'event-ttl': '2m', 'oidc-client-id': 'json' } });
+    assert.deepEqual(
+      [certSans, network?.serviceSubnet, notices],
+      [['a.test', '192.0.2.1'], '10.50.0.0/16', []],
+    );
+  });
+
+  test('a patch applies if its kind and version match', async () => {
+    const [old, recent] = [apiArgs('{event-ttl: 3m}'), apiArgs('[{name: event-ttl, value: 4m}]')];
+    const cases: [image: string, patches: string[], ttl: string | undefined, notice: RegExp][] = [
+      ['', [versioned('v1beta4', recent), versioned('v1beta3', old)], '4m', /^$/],
+      ['', [versioned('v1beta3', old)], '3m', /kind skips them for Kubernetes 1.36/],
+      ['', [versioned('v1beta2', old)], undefined, /^kubeadmConfigPatches\[0\] is ignored, as in kind/],
+      ['', [versioned('v1beta4', old)], undefined, /\(event-ttl\) of ClusterConfiguration is ignored/],
+      ['', ['apiServer: {extraArgs: {event-ttl: 3m}}'], undefined, /its kind is not one of/],
+      [
+        'kindest/node:v1.36.1',
+        [versioned('v1beta3', old)],
+        undefined,
+        /^kubeadmConfigPatches\[0\] is ignored/,
+      ],
+      ['kindest/node:v1.30.0', [versioned('v1beta4', recent), versioned('v1beta3', old)], '3m', /^image is/],
+    ];
+    for (const [image, kubeadmConfigPatches, ttl, notice] of cases) {
+      const { extraArgs, notices } = await read({ kubeadmConfigPatches, nodes: [{ image }] });
+      assert.equal(extraArgs?.apiserver?.['event-ttl'], ttl);
+      assert.match(notices.join('\n'), notice);
+    }
+  });
+
+  test('only the first control-plane node uses InitConfiguration and sets the shared documents', async () => {
+    const labelled = (kind: string, label: string) =>
+      `{kind: ${kind}Configuration, nodeRegistration: {kubeletExtraArgs: {node-labels: ${label}=x}}}`;
+    const own = (pods: number) => [
+      labelled('Init', 'init'),
+      labelled('Join', 'join'),
+      `{kind: KubeletConfiguration, maxPods: ${pods}}`,
+    ];
+    const { nodes = [], notices } = await read({
+      nodes: [{ role: 'worker', kubeadmConfigPatches: own(7) }, { kubeadmConfigPatches: own(9) }],
+    });
+    assert.deepEqual(nodes[0]?.labels, { join: 'x' });
+    assert.deepEqual([nodes[1]?.labels?.['init'], nodes[1]?.labels?.['join']], ['x', undefined]);
+    for (const node of nodes) assert.deepEqual(node.kubeletExtraArgs, { 'max-pods': '9' });
+    assert.match(
+      notices.join('\n'),
+      /InitConfiguration is ignored.*\n.*maxPods of .*\n.*JoinConfiguration is ignored/,
+    );
+  });
+
+  test('control-plane nodes are tainted unless they are alone or a patch sets their taints', async () => {
+    const taintsOf = async (...nodes: object[]) => (await read({ nodes })).nodes?.map(({ taints }) => taints);
+    const set = (kind: string, taints: string) => ({
+      kubeadmConfigPatches: [`{kind: ${kind}Configuration, nodeRegistration: {taints: ${taints}}}`],
+    });
+    assert.deepEqual(await taintsOf({}), [undefined]);
+    assert.deepEqual(await taintsOf({}, {}), [[TAINT], [TAINT]]);
+    assert.deepEqual(
+      await taintsOf(set('Init', '[]'), {
+        role: 'worker',
+        ...set('Join', '[{key: a, value: b, effect: NoExecute}]'),
+      }),
+      [undefined, ['a=b:NoExecute']],
+    );
+  });
+
+  test('the configurations of the kubelet and kube-proxy become flags', async () => {
+    const { nodes, proxyMode, ipvsScheduler, notices } = await patched(
+      '{kind: KubeletConfiguration, systemReserved: {cpu: 1}, evictionHard: {memory.available: 1Gi}, logging: {verbosity: 4}}',
+      '{kind: KubeProxyConfiguration, mode: ipvs, ipvs: {scheduler: lc}, metricsBindAddress: 0.0.0.0}',
+    );
+    assert.deepEqual(nodes?.[0]?.kubeletExtraArgs, {
+      'system-reserved': 'cpu=1',
+      'eviction-hard': 'nodefs.available<0%,nodefs.inodesFree<0%,imagefs.available<0%,memory.available<1Gi',
+    });
+    assert.deepEqual(nodes?.[0]?.kubeProxyArgs, { 'metrics-bind-address': '0.0.0.0:10249' });
+    assert.deepEqual([proxyMode, ipvsScheduler, notices], ['ipvs', 'lc', []]);
+  });
+
+  test('each key that is left is named', async () => {
+    const { notices } = await patched(
+      cluster('imageRepository: r.test, scheduler: {extraArgs: {kube-api-qps: 9, bind-address: 0.0.0.0}}'),
+      apiArgs('{request-timeout: 5m, enable-aggregator-routing: true, feature-gates: Gone=true}'),
+      '{kind: KubeletConfiguration, podPidsLimit: 9, memorySwap: {swapBehavior: LimitedSwap}}',
+      '{kind: InitConfiguration, skipPhases: [etcd], nodeRegistration: {name: other}}',
+    );
+    const keys = [
+      'imageRepository',
+      'kube-api-qps',
+      'request-timeout',
+      'Gone',
+      'podPidsLimit',
+      'swapBehavior',
+    ];
+    for (const key of [...keys, 'skipPhases', 'nodeRegistration.name'])
+      assert.ok(notices.join().includes(key), key);
+    assert.equal(notices.length, 8);
+  });
+
+  const rejected: [patch: string, message: RegExp][] = [
+    [apiArgs('{allow-privileged: false}'), /more open/],
+    [apiArgs('{authorization-moed: RBAC}'), /more open/],
+    ['{kind: KubeletConfiguration, authentication: {webhook: {enabled: false}}}', /more open/],
+    [apiArgs('{audit-policy-file: /etc/policy.yaml}'), /policy.yaml is not mounted/],
+    [apiArgs('{event-ttl: soon}'), /must be a duration/],
+    ['{kind: InitConfiguration, nodeRegistration: {taints: [{key: a}]}}', /invalid taint/],
+  ];
+  for (const [patch, message] of rejected)
+    test(`${patch} is rejected`, () => assert.rejects(patched(patch), message));
+
+  test('files reach a component through extraMounts and extraVolumes', async () => {
+    const volumes = '[{hostPath: /node/a, mountPath: /pod}, {hostPath: /var/log/k8s, mountPath: /log}]';
+    const args = '{audit-policy-file: /pod/policy.yaml, audit-log-path: /log/audit.log}';
+    const { componentMounts, extraArgs, nodes } = await read({
+      kubeadmConfigPatches: [cluster(`apiServer: {extraArgs: ${args}, extraVolumes: ${volumes}}`)],
+      nodes: [{ extraMounts: [{ hostPath: '/host', containerPath: '/node', readOnly: true }] }],
+    });
+    const inLab = { hostPath: 'data/audit', isInLab: true, readOnly: false };
+    assert.deepEqual(componentMounts?.apiserver, [
+      { hostPath: '/host/a', containerPath: '/pod', readOnly: true },
+      { ...inLab, containerPath: '/var/log/kubelab-audit' },
+    ]);
+    assert.equal(extraArgs?.apiserver?.['audit-log-path'], '/var/log/kubelab-audit/audit.log');
+    assert.deepEqual(nodes?.[0]?.mounts?.[1], { ...inLab, containerPath: '/var/log/k8s' });
+  });
+});
+
+suite('other settings of kind files', () => {
+  test('containerd patches configure registries', async () => {
+    const toml = `
+      [plugins."io.containerd.grpc.v1.cri"] # The CRI plugin
+        enable_cdi = true
+        sandbox_image = "pause:1"
+        registry.config_path = '/etc/certs.d'
+      [plugins."io.containerd.grpc.v1.cri".registry.mirrors]
+        "docker.io" = { endpoint = ["https://hub.test"] }
+        "quay.io".endpoint = [
+          "https://quay.test",
+        ]`;
+    const { registries, notices } = await read({ containerdConfigPatches: [toml] });
+    assert.deepEqual(JSON.parse(JSON.stringify(registries)), {
+      mirrors: ['https://hub.test'],
+      hostMirrors: { 'quay.io': ['https://quay.test'] },
+      hostsDir: '/etc/certs.d',
+    });
+    assert.deepEqual(notices, [
+      'containerdConfigPatches: sandbox_image is ignored: kubelab has no equivalent',
+    ]);
+    for (const text of ['[a', 'a = [1', 'a', 'a = "b', `a = ${'['.repeat(99)}`])
+      assert.throws(() => readToml(text), /^Error: expected/);
+  });
+
+  test('notices about ports and mounts depend on the driver', async () => {
+    const config = await read({
+      nodes: [
+        {
+          extraPortMappings: [{ containerPort: 80 }, { containerPort: 53, protocol: 'UDP' }],
+          extraMounts: [{ hostPath: '/a', containerPath: '/b', propagation: 'Bidirectional' }],
+        },
+      ],
+    });
+    const noticesOf = (driver: 'hollow' | 'netns' | 'docker') => {
+      const notices: string[] = [];
+      withinDriverLimits(config, describeDriver(driver), (notice) =>
+        notices.push(notice.split(':')[0] ?? ''),
+      );
+      return notices;
+    };
+    const published = (port: number) => `port ${port} is published on 127.0.0.1 only`;
+    assert.deepEqual(noticesOf('hollow'), [
+      'port 80 is ignored',
+      'port 53 is ignored',
+      'the mount /b is ignored',
+    ]);
+    assert.deepEqual(noticesOf('netns'), ['port 53/UDP is ignored', published(80)]);
+    assert.deepEqual(noticesOf('docker'), [published(80), published(53)]);
+    assert.match(config.notices.join(), /^propagation of \/b is ignored/);
+  });
+});

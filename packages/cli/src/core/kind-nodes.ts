@@ -1,0 +1,100 @@
+/** Reads the nodes of a kind file, and combines them with the result of their kubeadm patches. Pure. */
+import { KUBERNETES_VERSION } from '@kubelab/component-base';
+import { isWithin, KUBEADM_PKI, type NodeMount, type NodePort, type NodeSettings } from '@kubelab/lab/plan';
+import { Fields } from './fields.ts';
+import { minorOf } from './kubeadm/documents.ts';
+import { type ParseYaml, readPatches } from './kubeadm/patches.ts';
+import type { Registration } from './kubeadm/registration.ts';
+import type { PatchedNode } from './kubeadm/translate.ts';
+import { CONTROL_PLANE, readMount, readPort } from './node-settings.ts';
+
+export interface KindNode extends PatchedNode {
+  readonly role: 'control-plane' | 'worker';
+  readonly labels: Readonly<Record<string, string>> | undefined;
+  readonly ports: readonly NodePort[] | undefined;
+}
+
+export interface KindReader {
+  readonly parseYaml: ParseYaml;
+  readonly tell: (notice: string) => void;
+  /** Collects the ports without a `listenAddress`. */
+  readonly loopbackPorts: NodePort[];
+}
+
+/** kubeadm uses these files if they exist, instead of generating them. */
+const AUTHORITIES = ['ca.crt', 'sa.key', 'front-proxy-ca.crt'].map((name) => `${KUBEADM_PKI}/${name}`);
+
+export function readKindNode(value: unknown, path: string, reader: KindReader): KindNode {
+  const fields = new Fields(value, path);
+  const node: KindNode = {
+    role: fields.choice('role', ['control-plane', 'worker']) ?? 'control-plane',
+    labels: fields.pairs('labels'),
+    mounts: fields.list('extraMounts', (mount, at) => readKindMount(mount, at, reader)),
+    ports: fields.list('extraPortMappings', (port, at) => readKindPort(port, at, reader))?.flat(),
+    image: fields.text('image') || undefined,
+    patches: readPatches(fields, reader.parseYaml),
+  };
+  fields.end();
+  const isSameVersion =
+    /(^|\/)kindest\/node:/.test(node.image ?? '') &&
+    minorOf(node.image) === Number(KUBERNETES_VERSION.split('.')[1]);
+  if (node.image !== undefined && !isSameVersion)
+    reader.tell('image is ignored: nodes always run the Kubernetes version of this kubelab');
+  return node;
+}
+
+function readKindMount(value: unknown, path: string, { tell }: KindReader): NodeMount {
+  const fields = new Fields(value, path);
+  const propagation = fields.choice('propagation', ['None', 'HostToContainer', 'Bidirectional']) ?? 'None';
+  // Nodes run without SELinux labels, so they can read a mount that was not relabelled.
+  const { selinuxRelabel: _, propagation: __, ...known } = value as Record<string, unknown>;
+  const mount = readMount(known, path);
+  const { containerPath } = mount;
+  if (propagation !== 'None')
+    tell(
+      `propagation of ${containerPath} is ignored: file systems that are mounted below it later are not shared with the host`,
+    );
+  if (isWithin(containerPath, KUBEADM_PKI) && AUTHORITIES.some((file) => isWithin(file, containerPath)))
+    tell(
+      `the cluster generates its own CAs and service account key, and does not take them from ${containerPath}`,
+    );
+  return mount;
+}
+
+/** By default kind publishes a port on all interfaces, while a lab only publishes it on loopback. */
+function readKindPort(value: unknown, path: string, { tell, loopbackPorts }: KindReader): NodePort[] {
+  const fields = new Fields(value, path);
+  const name = `port ${fields.text('containerPort')}`;
+  if (fields.text('protocol')?.toUpperCase() === 'SCTP') {
+    tell(`${name} is ignored: SCTP ports cannot be published`);
+    return [];
+  }
+  const port = readPort(value, path);
+  if (!fields.text('listenAddress')) loopbackPorts.push(port);
+  return [port];
+}
+
+/** kubeadm taints control plane nodes unless a patch sets their taints. kind removes that taint if the cluster has only one node. */
+export function nodeSettingsOf(
+  { role, labels, mounts, ports }: KindNode,
+  registration: Registration,
+  isAlone: boolean,
+  tell: KindReader['tell'],
+): NodeSettings {
+  const { name, args } = registration;
+  const isControlPlane = role === 'control-plane';
+  const taints = (registration.taints ?? (isControlPlane ? [`${CONTROL_PLANE}:NoSchedule`] : [])).filter(
+    (taint) => !isAlone || taint.split(/[=:]/)[0] !== CONTROL_PLANE,
+  );
+  const replaced = Object.keys(labels ?? {}).filter((key) => !(key in (registration.labels ?? labels ?? {})));
+  if (replaced.length > 0)
+    tell(`the labels ${replaced.join(', ')} are set, but in kind the node-labels of a patch replace them`);
+  return {
+    ...(name !== undefined && { name }),
+    labels: { ...(isControlPlane && { [CONTROL_PLANE]: '' }), ...labels, ...registration.labels },
+    ...(taints.length > 0 && { taints }),
+    ...(Object.keys(args).length > 0 && { kubeletExtraArgs: args }),
+    mounts,
+    ports,
+  };
+}

@@ -1,0 +1,39 @@
+/**
+ * The feature gates and API versions of a kind file. The file may be written for another version of Kubernetes, so those that do not exist
+ * in this one are reported instead of rejected. Pure.
+ */
+import { everyResource } from '@kubelab/api/server';
+import { UsageError } from '@kubelab/component-base';
+import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+
+const GATES = featureGatesFlag['feature-gates'];
+
+/** `up` warns about the lab's own gates that have no effect. `isOfComponent` does the same for the gates of one component. */
+export function usableGates(
+  gates: readonly string[],
+  tell: (notice: string) => void,
+  isOfComponent = false,
+): string[] {
+  const usable = gates.filter((gate) => {
+    const problem = GATES.check([gate]);
+    if (problem === undefined) return true;
+    if (!/^(unrecognized|cannot set)/.test(problem)) throw new UsageError(`feature gates: ${problem}`);
+    tell(`feature gate ${gate} is ignored: ${problem}`);
+    return false;
+  });
+  if (isOfComponent) GATES.warnings(usable).forEach((warning) => tell(warning));
+  return usable;
+}
+
+export function usableRuntimeConfig(settings: readonly string[], tell: (notice: string) => void): string[] {
+  return settings.filter((setting) => {
+    const [key = ''] = setting.split('=');
+    const isKnown =
+      /^api\/(all|ga|beta|alpha)$/.test(key) ||
+      everyResource.some(
+        ({ apiVersion, resource }) => key === apiVersion || key === `${apiVersion}/${resource}`,
+      );
+    if (!isKnown) tell(`runtime config ${setting} is ignored: kubelab does not serve ${key}`);
+    return isKnown;
+  });
+}

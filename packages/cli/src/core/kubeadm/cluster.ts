@@ -1,0 +1,79 @@
+/** Translates a ClusterConfiguration. Pure. */
+import { KUBERNETES_VERSION } from '@kubelab/component-base';
+import { type LabConfig, type LabNetwork, type NodeMount, type Part, PARTS } from '@kubelab/lab/plan';
+import { componentFlag } from './component-flags.ts';
+import { always, type Comparison, ignored, NO_EQUIVALENT, type Rule, translate } from './settings.ts';
+import { type ComponentFlag, mountFiles, readVolumes } from './volumes.ts';
+
+const SECTIONS: Readonly<Record<Part, string>> = {
+  etcd: 'etcd.local',
+  apiserver: 'apiServer',
+  scheduler: 'scheduler',
+  'controller-manager': 'controllerManager',
+};
+
+const NO_IMAGES = ignored(`the cluster runs kubelab's own components of Kubernetes ${KUBERNETES_VERSION}`);
+const HOST_NAME = /^[\w*]([\w.-]*\w)?$|^[\da-f:]*:[\da-f:.]+$/i;
+
+export interface ClusterSettings extends Pick<LabConfig, 'extraArgs' | 'componentMounts' | 'certSans'> {
+  readonly network: LabNetwork;
+  readonly skippedPhases: readonly string[];
+  /** Additional mounts for the first control plane node. */
+  readonly nodeMounts: readonly NodeMount[];
+}
+
+/** `extraMounts` are those of the first control plane node. */
+export function clusterSettings(comparison: Comparison, extraMounts: readonly NodeMount[]): ClusterSettings {
+  const network: Record<string, string> = {};
+  const skippedPhases: string[] = [];
+  const certSans: string[] = [];
+  const parts = PARTS.map((part) => ({ part, flags: [] as ComponentFlag[], volumes: [] as NodeMount[] }));
+  const ofNetwork: Rule = ({ key, text }) => {
+    if (text !== '') network[key] = text;
+  };
+  const skips = (phase: string) => always(['false'], () => skippedPhases.push(phase));
+  const rules: Record<string, Rule> = {
+    'networking.podSubnet': ofNetwork,
+    'networking.serviceSubnet': ofNetwork,
+    'networking.dnsDomain': ofNetwork,
+    'apiServer.certSANs'(setting) {
+      const names = setting.list.map(String).filter((name) => !['', 'localhost', '127.0.0.1'].includes(name));
+      const wrong = names.find((name) => !HOST_NAME.test(name));
+      if (wrong !== undefined) setting.fail(`"${wrong}" is not a DNS name or an IP address`);
+      certSans.push(...names);
+    },
+    'dns.disabled': skips('addon/coredns'),
+    'proxy.disabled': skips('addon/kube-proxy'),
+    certificatesDir: always(['/etc/kubernetes/pki'], NO_EQUIVALENT),
+    controlPlaneEndpoint: ignored("clients reach the API through the lab's load balancer"),
+    'etcd.local.dataDir': always(['/var/lib/etcd'], ignored("etcd keeps its data with the lab's")),
+    'etcd.external': ignored('the cluster has its own etcd'),
+    kubernetesVersion: NO_IMAGES,
+    imageRepository: NO_IMAGES,
+  };
+  for (const { part, flags, volumes } of parts) {
+    rules[`${SECTIONS[part]}.extraVolumes`] = (setting) => volumes.push(...readVolumes(setting));
+    rules[`${SECTIONS[part]}.extraArgs.*`] = (setting) => {
+      const value = componentFlag(part, setting);
+      if (value !== undefined) flags.push({ setting, value });
+    };
+  }
+  translate('ClusterConfiguration', comparison, rules);
+
+  const mounted = parts
+    .map(({ part, flags, volumes }) => ({ part, ...mountFiles(part, flags, volumes, extraMounts) }))
+    .filter(({ args }) => Object.keys(args).length > 0);
+  const withFiles = mounted.filter(({ mounts }) => mounts !== undefined);
+  return {
+    network,
+    skippedPhases,
+    nodeMounts: mounted.flatMap(({ nodeMounts }) => nodeMounts),
+    ...(certSans.length > 0 && { certSans }),
+    ...(mounted.length > 0 && {
+      extraArgs: Object.fromEntries(mounted.map(({ part, args }) => [part, args])),
+    }),
+    ...(withFiles.length > 0 && {
+      componentMounts: Object.fromEntries(withFiles.map(({ part, mounts }) => [part, mounts])),
+    }),
+  };
+}

@@ -1,0 +1,85 @@
+/** Translates the `extraArgs` of the control plane components. Pure. */
+import { FLAGS } from '@kubelab/apiserver/flags';
+import { OTHER_FLAGS } from '@kubelab/apiserver/other-flags';
+import type { FlagSpecs } from '@kubelab/component-base';
+import { splitList } from '@kubelab/component-base/ip';
+import { flagSpecs as controllerManagerFlags } from '@kubelab/controller-manager/flags';
+import { etcdFlags } from '@kubelab/etcd-lite/flags';
+import { isSetByLab, MEMBER_ADDRESS, type Part, PROGRAM_NAMES } from '@kubelab/lab/plan';
+import { flags as schedulerFlags } from '@kubelab/scheduler/flags';
+import { usableGates, usableRuntimeConfig } from '../kind-switches.ts';
+import { flagProblem } from '../kubelet-args.ts';
+import { always, ignored, isLoggingFlag, NO_EFFECT, type Setting } from './settings.ts';
+
+const SPECS: Readonly<Record<Part, FlagSpecs>> = {
+  etcd: etcdFlags,
+  apiserver: FLAGS,
+  scheduler: schedulerFlags,
+  'controller-manager': controllerManagerFlags,
+};
+
+/** Returns the value to pass to the component, if any. */
+type FlagRule = (setting: Setting) => string | void;
+
+const MANAGED = ignored('kubelab manages this flag');
+/** Files set this so that Prometheus can scrape the component, which pods can always do. */
+const BIND_ADDRESS = always(['0.0.0.0', '::'], MANAGED);
+const GATES: FlagRule = (setting) => usableGates(splitList(setting.text), setting.tell, true).join(',');
+
+const SERVING = (port: string, kubeconfig: string): Readonly<Record<string, FlagRule>> => ({
+  'feature-gates': GATES,
+  'bind-address': BIND_ADDRESS,
+  'secure-port': always([port], MANAGED),
+  kubeconfig: always([kubeconfig], MANAGED),
+  'authentication-kubeconfig': always([kubeconfig], MANAGED),
+  'authorization-kubeconfig': always([kubeconfig], MANAGED),
+  profiling: always(['false'], ignored('the component has no Go profiler')),
+});
+
+const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
+  etcd: {
+    'listen-metrics-urls'(setting) {
+      const port = /^http:\/\/(?:0\.0\.0\.0|\[::\]):(\d+)$/.exec(setting.text)?.[1];
+      if (port !== undefined) return `http://${MEMBER_ADDRESS}:${port}`;
+      return setting.ignore('etcd does not run on a node, so only http://0.0.0.0:PORT is supported');
+    },
+    'wal-dir': MANAGED,
+  },
+  apiserver: {
+    'feature-gates': GATES,
+    'runtime-config': (setting) => usableRuntimeConfig(splitList(setting.text), setting.tell).join(','),
+    'bind-address': BIND_ADDRESS,
+    'secure-port': always(['6443'], MANAGED),
+    'cert-dir': MANAGED,
+    'allow-privileged': always(['true'], (setting) => setting.refuse('privileged pods cannot be turned off')),
+    'audit-log-path': ({ text }) => (/^\/dev\/std(out|err)$/.test(text) ? '-' : text),
+  },
+  scheduler: SERVING('10259', '/etc/kubernetes/scheduler.conf'),
+  'controller-manager': {
+    ...SERVING('10257', '/etc/kubernetes/controller-manager.conf'),
+    'cluster-name': NO_EFFECT,
+  },
+};
+
+/** Flags that decide who may do what. */
+const ACCESS_FLAG = /auth|admission|encryption|^oidc-|^service-account-/;
+
+/** The value of the flag for kubelab's component. Undefined, after a notice if one is due, if the flag is not passed on. */
+export function componentFlag(part: Part, setting: Setting): string | undefined {
+  const { key: name, text } = setting;
+  if (isLoggingFlag(name)) return undefined;
+  if (Object.hasOwn(RULES[part], name)) return RULES[part][name]?.(setting) ?? undefined;
+  if (isSetByLab(part, name)) return void MANAGED(setting);
+  const argv = [`--${name}=${text}`];
+  if (Object.hasOwn(SPECS[part], name)) {
+    const problem = flagProblem(SPECS[part], argv);
+    return problem === undefined ? text : setting.fail(problem.message, problem.hint);
+  }
+  const other = part === 'apiserver' && Object.hasOwn(OTHER_FLAGS, name) ? OTHER_FLAGS[name] : undefined;
+  if (other !== undefined) {
+    if (other.check?.([text]) !== undefined) setting.ignore(other.description);
+    return undefined;
+  }
+  const why = `kubelab's ${PROGRAM_NAMES[part]} does not have this flag`;
+  return part === 'apiserver' && ACCESS_FLAG.test(name) ? setting.refuse(why) : void setting.ignore(why);
+}

@@ -1,0 +1,65 @@
+/** Translates the InitConfiguration or JoinConfiguration of a node. Pure. */
+import { splitList } from '@kubelab/component-base/ip';
+import { isNodeName, type KubeletArgs } from '@kubelab/lab/plan';
+import { Fields } from '../fields.ts';
+import { TAINT } from '../node-settings.ts';
+import { addKubeletArg } from './kubelet.ts';
+import { always, type Comparison, ignored, NO_EFFECT, type Setting, translate } from './settings.ts';
+
+/** Phases of `kubeadm init` that install add-ons, which a cluster can do without. */
+const ADDON_PHASE = /^addon(\/(coredns|kube-proxy))?$/;
+/** Phases that leave nothing behind in the cluster. */
+const CHECKING_PHASE = /^(preflight|show-join-command|wait-control-plane)$/;
+
+export interface Registration {
+  name?: string;
+  /** Undefined unless the patches replace kubeadm's default. */
+  taints?: readonly string[];
+  /** The lab applies them through the API, because a kubelet may not set some labels on its own Node. */
+  labels?: Readonly<Record<string, string>>;
+  readonly args: Record<string, string>;
+  readonly skippedPhases: string[];
+}
+
+/** `configArgs` are the flags from the KubeletConfiguration, which the node's own override. */
+export function registrationOf(
+  kind: 'InitConfiguration' | 'JoinConfiguration',
+  comparison: Comparison,
+  configArgs: KubeletArgs,
+): Registration {
+  const result: Registration = { args: { ...configArgs }, skippedPhases: [] };
+  translate(kind, comparison, {
+    'nodeRegistration.name'(setting) {
+      if (isNodeName(setting.text)) result.name = setting.text;
+      else setting.ignore('a node name must have the form node-N, NAME-workerN or NAME-control-planeN');
+    },
+    'nodeRegistration.taints'(setting) {
+      result.taints = setting.list.map((taint) => taintText(taint, setting));
+    },
+    'nodeRegistration.kubeletExtraArgs.node-labels'({ text }) {
+      const pairs = splitList(text).map((pair) => pair.split('=').map((part) => part.trim()));
+      result.labels = Object.fromEntries(pairs.map(([key = '', value = '']) => [key, value]));
+    },
+    'nodeRegistration.kubeletExtraArgs.*': (setting) => addKubeletArg(result.args, setting),
+    'nodeRegistration.criSocket': always(
+      ['/run/containerd/containerd.sock', 'unix:///var/run/containerd/containerd.sock'],
+      ignored("kubelab chooses the node's container runtime"),
+    ),
+    'nodeRegistration.ignorePreflightErrors': NO_EFFECT,
+    'nodeRegistration.imagePullPolicy': NO_EFFECT,
+    skipPhases(setting) {
+      for (const phase of setting.list.map(String)) {
+        if (ADDON_PHASE.test(phase)) result.skippedPhases.push(phase);
+        else if (!CHECKING_PHASE.test(phase)) setting.ignore(`the phase ${phase} cannot be skipped`);
+      }
+    },
+  });
+  return result;
+}
+
+function taintText(taint: unknown, setting: Setting): string {
+  const fields = new Fields(taint, setting.name);
+  const value = fields.text('value');
+  const text = `${fields.text('key') ?? ''}${value ? `=${value}` : ''}:${fields.text('effect') ?? ''}`;
+  return TAINT.test(text) ? text : setting.fail(`invalid taint "${text}": expected a key and an effect`);
+}

@@ -1,0 +1,112 @@
+/** The settings in which a patched document differs from the generated one, and the rules that translate them. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import { UsageError } from '@kubelab/component-base';
+import { flagValue } from '../fields.ts';
+import { argsMap, type DocumentKind, type Documents, isArgsKey, isTree } from './documents.ts';
+
+export type Tell = (notice: string) => void;
+
+export class Setting {
+  readonly kind: DocumentKind;
+  readonly keys: readonly string[];
+  readonly value: unknown;
+  readonly tell: Tell;
+
+  constructor(kind: DocumentKind, keys: readonly string[], value: unknown, tell: Tell) {
+    [this.kind, this.keys, this.value, this.tell] = [kind, keys, value, tell];
+  }
+
+  get name(): string {
+    return `kubeadmConfigPatches: ${this.keys.join('.')} of ${this.kind}`;
+  }
+
+  /** The last key, which for a flag is its name. */
+  get key(): string {
+    return this.keys.at(-1) ?? '';
+  }
+
+  get text(): string {
+    return typeof this.value === 'object' ? this.fail('expected a string') : flagValue(String(this.value));
+  }
+
+  get list(): readonly unknown[] {
+    return Array.isArray(this.value) ? this.value : this.fail('expected a list');
+  }
+
+  ignore(why: string): void {
+    this.tell(`${this.name} is ignored: ${why}`);
+  }
+
+  fail(why: string, hint?: string): never {
+    throw new UsageError(`${this.name}: ${why}`, hint);
+  }
+
+  /** For a restriction that cannot take effect. */
+  refuse(why: string): never {
+    return this.fail(
+      `${why}, so the cluster would be more open than the file describes`,
+      'remove the setting to create the cluster without it',
+    );
+  }
+}
+
+export type Rule = (setting: Setting) => void;
+/** By the setting's path. A rule gets the whole value at its path, and `PATH.*` is for each key below a path that has no rule. */
+export type Rules = Readonly<Record<string, Rule>>;
+
+/** For settings that only tune logging, or that only matter to kubeadm's own steps. */
+export const NO_EFFECT: Rule = () => undefined;
+
+export const ignored =
+  (why: string): Rule =>
+  (setting) =>
+    setting.ignore(why);
+
+/** For a setting that kubelab does not have, but that it always behaves like if the value is one of `values`. */
+export const always =
+  (values: readonly string[], otherwise: Rule): Rule =>
+  (setting) => {
+    if (!values.includes(setting.text)) otherwise(setting);
+  };
+
+export const NO_EQUIVALENT = ignored('kubelab has no equivalent');
+
+/** Calls a rule for each setting that patches have added or changed. Those without a rule go to `otherwise`. */
+export function translate(
+  kind: DocumentKind,
+  { generated, patched, tell }: Comparison,
+  rules: Rules,
+  otherwise: Rule = NO_EQUIVALENT,
+): void {
+  const ruleAt = (keys: readonly string[]) => {
+    const path = [keys, [...keys.slice(0, -1), '*']].map((each) => each.join('.'));
+    return rules[path.find((each) => Object.hasOwn(rules, each)) ?? ''];
+  };
+  const visit = (keys: readonly string[], before: unknown, after: unknown): void => {
+    if (after === undefined || after === null || isDeepStrictEqual(before, after)) return;
+    const rule = ruleAt(keys);
+    const isArgs = isArgsKey(keys.at(-1) ?? '');
+    if (rule !== undefined || !(isArgs || isTree(after)))
+      return (rule ?? otherwise)(new Setting(kind, keys, after, tell));
+    if (Array.isArray(after) && Object.keys(argsMap(after)).length < after.length)
+      new Setting(kind, keys, after, tell).fail('a flag cannot be repeated');
+    const old = argsMap(before);
+    for (const [key, value] of Object.entries(argsMap(after))) visit([...keys, key], old[key], value);
+  };
+  visit([], generated[kind], patched[kind]);
+}
+
+export interface Comparison {
+  readonly generated: Documents;
+  readonly patched: Documents;
+  readonly tell: Tell;
+}
+
+export function valueAt(tree: unknown, keys: readonly string[]): unknown {
+  return keys.reduce((value, key) => argsMap(value)[key], tree);
+}
+
+/** Flags of Kubernetes components and of etcd that only tune logging. */
+export function isLoggingFlag(name: string): boolean {
+  return /^(v|vmodule|logger|logging-format|(also)?logtostderr|stderrthreshold|log[-_].*)$/.test(name);
+}

@@ -1,0 +1,80 @@
+/**
+ * Gives the kubeadm patches of a kind file their effect. It generates the documents that kind would, applies the patches in kind's order,
+ * and translates whatever differs. Pure.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { NodeMount } from '@kubelab/lab/plan';
+import { type ClusterSettings, clusterSettings } from './cluster.ts';
+import {
+  DOCUMENT_KINDS,
+  type DocumentInput,
+  type Documents,
+  generateDocuments,
+  type KubeadmVersion,
+  minorOf,
+  versionFor,
+} from './documents.ts';
+import { type ProxySettings, proxySettings } from './kube-proxy.ts';
+import { kubeletConfigArgs } from './kubelet.ts';
+import { applyPatches, hasPatchFor, type Patch } from './patches.ts';
+import { type Registration, registrationOf } from './registration.ts';
+import { type Tell, translate, valueAt } from './settings.ts';
+
+export interface PatchedNode {
+  readonly image: string | undefined;
+  readonly patches: readonly Patch[];
+  readonly mounts: readonly NodeMount[] | undefined;
+}
+
+export interface KubeadmInput extends Omit<DocumentInput, 'version'> {
+  readonly patches: readonly Patch[];
+  readonly nodes: readonly PatchedNode[];
+  /** The control plane node that runs `kubeadm init`. The others join. */
+  readonly first: PatchedNode;
+}
+
+export interface KubeadmSettings {
+  readonly cluster: ClusterSettings;
+  readonly proxy: ProxySettings;
+  /** In the order of the nodes. */
+  readonly registrations: readonly Registration[];
+}
+
+export function kubeadmSettings(input: KubeadmInput, tell: Tell): KubeadmSettings {
+  const { nodes, first } = input;
+  const generated = generateDocuments({ ...input, version: chooseVersion(input, tell) });
+  const shared = applyPatches(generated, input.patches, tell);
+  const ofFirst = applyPatches(shared, first.patches, tell);
+  // `kubeadm init` uploads the settings of the cluster, the kubelets and kube-proxy, and the other nodes download them.
+  const uploaded = { generated, patched: ofFirst, tell };
+  const cluster = clusterSettings(uploaded, first.mounts ?? []);
+  const configArgs = kubeletConfigArgs(uploaded);
+  const registrations = nodes.map((node) => {
+    const patched = node === first ? ofFirst : applyPatches(shared, node.patches, tell);
+    const kind = node === first ? 'InitConfiguration' : 'JoinConfiguration';
+    const used = { ...ofFirst, InitConfiguration: patched[kind], JoinConfiguration: patched[kind] };
+    reportUnused(shared, patched, used, tell);
+    return registrationOf(kind, { generated, patched, tell }, configArgs);
+  });
+  return { cluster, proxy: proxySettings(uploaded), registrations };
+}
+
+/** As in kind, the node image decides. Without one, patches that were written for the previous version still apply. */
+function chooseVersion({ patches, nodes, first }: KubeadmInput, tell: Tell): KubeadmVersion {
+  const minor = minorOf(first.image);
+  if (minor !== undefined) return versionFor(minor);
+  const all = [...patches, ...nodes.flatMap((node) => node.patches)];
+  if (hasPatchFor(all, 'v1beta4') || !hasPatchFor(all, 'v1beta3')) return 'v1beta4';
+  tell('patches for kubeadm.k8s.io/v1beta3 are applied, but kind skips them for Kubernetes 1.36 and later');
+  return 'v1beta3';
+}
+
+/** Names the settings in a node's own patches that differ from those that take effect on the node. */
+function reportUnused(shared: Documents, patched: Documents, used: Documents, tell: Tell): void {
+  for (const kind of DOCUMENT_KINDS)
+    translate(kind, { generated: shared, patched, tell }, { logging: () => undefined }, (setting) => {
+      if (isDeepStrictEqual(valueAt(used[kind], setting.keys), setting.value)) return;
+      const who = kind === 'JoinConfiguration' ? 'does not use' : 'is the only one that uses';
+      tell(`${setting.name} is ignored, as in kind: the first control-plane node ${who} ${kind}`);
+    });
+}

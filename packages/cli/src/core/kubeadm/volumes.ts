@@ -1,0 +1,141 @@
+/**
+ * Finds the files of the machine that a component's flags name. In kind, `extraMounts` bring a file into the control plane node, and
+ * `extraVolumes` bring it from there into the component's pod. Pure.
+ */
+import { posix } from 'node:path';
+import { AUDIT_LOG, isWithin, KUBEADM_PKI, mountAt, type NodeMount, type Part } from '@kubelab/lab/plan';
+import { Fields } from '../fields.ts';
+import type { Setting } from './settings.ts';
+
+/** The folders of the node that kubeadm mounts by itself. */
+const CERTIFICATE_FOLDERS = [
+  KUBEADM_PKI,
+  '/etc/ssl/certs',
+  '/etc/pki',
+  '/etc/ca-certificates',
+  '/usr/share/ca-certificates',
+  '/usr/local/share/ca-certificates',
+];
+const BUILT_IN: Readonly<Record<Part, readonly string[]>> = {
+  etcd: [`${KUBEADM_PKI}/etcd`],
+  apiserver: CERTIFICATE_FOLDERS,
+  scheduler: [],
+  'controller-manager': CERTIFICATE_FOLDERS,
+};
+
+/** The files of kubeadm's folder of certificates that a member has too. */
+const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
+  etcd: undefined,
+  apiserver:
+    /^((etcd\/|front-proxy-)?ca\.crt|sa\.(key|pub)|(apiserver(-(etcd|kubelet)-client)?|front-proxy-client)\.(crt|key))$/,
+  scheduler: undefined,
+  'controller-manager': /^(ca\.(crt|key)|sa\.key)$/,
+};
+
+const FILE_FLAG = /(file|-path|(?<!^runtime)-config|^config)$/;
+const SYSTEM_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
+
+/** Holds an audit log that the file only writes to the node. */
+const AUDIT_FOLDER = { hostPath: 'data/audit', isInLab: true, readOnly: false } as const;
+const AUDIT_MOUNT: NodeMount = { ...AUDIT_FOLDER, containerPath: '/var/log/kubelab-audit' };
+
+/** Each volume mounts a path of the node (`hostPath`) into the component's pod. */
+export function readVolumes(setting: Setting): NodeMount[] {
+  return setting.list.map((volume, index) => {
+    const fields = new Fields(volume, `${setting.name}[${index}]`);
+    return {
+      hostPath: fields.text('hostPath') ?? fields.fail('hostPath', 'the path on the node is required'),
+      containerPath: fields.text('mountPath') ?? fields.fail('mountPath', 'the path in the pod is required'),
+      readOnly: fields.flag('readOnly') ?? false,
+    };
+  });
+}
+
+export interface ComponentFlag {
+  readonly setting: Setting;
+  readonly value: string;
+}
+
+export interface MountedComponent {
+  readonly args: Readonly<Record<string, string>>;
+  /** From the machine into the component. Undefined if no flag names a file. */
+  readonly mounts: readonly NodeMount[] | undefined;
+  /** Additional mounts for the control plane node, which show it the audit log. */
+  readonly nodeMounts: readonly NodeMount[];
+}
+
+/** Throws a usage error if a flag names a file that the component would not find in kind either. */
+export function mountFiles(
+  part: Part,
+  flags: readonly ComponentFlag[],
+  extraVolumes: readonly NodeMount[],
+  extraMounts: readonly NodeMount[],
+): MountedComponent {
+  const builtIn = BUILT_IN[part].map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
+  const volumes = [...extraVolumes, ...builtIn];
+  const mounts = throughVolumes(volumes, extraMounts);
+  const args: Record<string, string> = {};
+  const nodeMounts: NodeMount[] = [];
+  let hasFiles = false;
+  for (const { setting, value } of flags) {
+    const name = setting.key;
+    const isFile = value !== '-' && (FILE_FLAG.test(name) || (value.startsWith('/') && !/prefix/.test(name)));
+    if (!isFile) args[name] = value;
+    // An empty path turns a feature off, and the system's CAs are the default.
+    if (!isFile || value === '' || (value === SYSTEM_CERTIFICATES && !mountAt(mounts, value))) continue;
+    hasFiles = true;
+    const paths = value.split(',').map((path) => posix.resolve('/', path));
+    args[name] = paths.join(',');
+    for (const path of paths) {
+      const mount = mountAt(mounts, path);
+      if (name !== AUDIT_LOG) {
+        if (mount === undefined) requireOwnFile(part, path, setting, volumes);
+      } else if (mount === undefined) {
+        args[name] = posix.join(AUDIT_MOUNT.containerPath, posix.basename(path));
+        mounts.push(AUDIT_MOUNT);
+        nodeMounts.push(auditLogOnNode(mountAt(volumes, path)?.hostPath ?? path, extraMounts));
+      } else if (mount.readOnly) setting.fail(`${path} is on a read-only mount`);
+    }
+  }
+  return { args, mounts: hasFiles ? mounts : undefined, nodeMounts };
+}
+
+/** The node's mounts as a pod with these volumes sees them. */
+function throughVolumes(volumes: readonly NodeMount[], extraMounts: readonly NodeMount[]): NodeMount[] {
+  const mounts = volumes.flatMap(({ hostPath: onNode, containerPath: inPod, readOnly }) => {
+    const inner = extraMounts.filter(({ containerPath }) => isWithin(containerPath, onNode));
+    return [mountAt(extraMounts, onNode) ?? [], inner].flat().map((mount) => ({
+      hostPath: mount.hostPath,
+      containerPath: posix.resolve('/', inPod, posix.relative(onNode, mount.containerPath)),
+      readOnly: readOnly || mount.readOnly,
+    }));
+  });
+  return mounts.filter(
+    (mount, at) => mounts.findIndex((each) => each.containerPath === mount.containerPath) === at,
+  );
+}
+
+function requireOwnFile(part: Part, path: string, setting: Setting, volumes: readonly NodeMount[]): void {
+  if (OWN_PKI[part]?.test(posix.relative(KUBEADM_PKI, path)) === true) return;
+  const onNode = mountAt(volumes, path)?.hostPath;
+  setting.fail(
+    `${path} is not mounted from this machine`,
+    onNode === undefined
+      ? "add it to the component's extraVolumes, and to the extraMounts of the first control-plane node"
+      : `add ${onNode} to the extraMounts of the first control-plane node`,
+  );
+}
+
+/** The node gets the log's folder, so that it sees rotated files. A folder that has other contents, such as /var/log, only gets the log. */
+function auditLogOnNode(path: string, extraMounts: readonly NodeMount[]): NodeMount {
+  const folder = posix.dirname(path);
+  const isShared =
+    !isWithin(posix.dirname(folder), '/var/log') ||
+    extraMounts.some(({ containerPath }) => isWithin(containerPath, folder));
+  if (!isShared) return { ...AUDIT_FOLDER, containerPath: folder };
+  return {
+    ...AUDIT_FOLDER,
+    hostPath: `${AUDIT_FOLDER.hostPath}/${posix.basename(path)}`,
+    containerPath: path,
+  };
+}

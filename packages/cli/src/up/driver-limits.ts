@@ -1,0 +1,67 @@
+/** The settings of a configuration file that depend on the driver and the container runtime. Pure. */
+import {
+  AUDIT_LOG,
+  type DriverCapabilities,
+  isWithin,
+  type LabConfig,
+  MEMBER_ADDRESS,
+  type NodePort,
+} from '@kubelab/lab/plan';
+
+type Tell = (notice: string) => void;
+
+/** Returns the configuration without the settings that the driver cannot apply, and reports each of them. */
+export function withinDriverLimits(config: LabConfig, driver: DriverCapabilities, tell: Tell): LabConfig {
+  if (!driver.hasContainers) return forHollowNodes(config, tell);
+  const isDropped = ({ protocol }: NodePort) => driver.balancerForwardsNodePorts && protocol === 'UDP';
+  for (const { containerPort } of (config.nodes ?? []).flatMap(({ ports = [] }) => ports.filter(isDropped)))
+    tell(`port ${containerPort}/UDP is ignored: only the docker driver can publish UDP ports`);
+  const local = (config.loopbackPorts ?? []).filter((port) => !isDropped(port));
+  for (const port of new Set(local.map(({ containerPort }) => containerPort)))
+    tell(
+      `port ${port} is published on 127.0.0.1 only: set "listenAddress: 0.0.0.0" to expose it to other machines, as kind does`,
+    );
+  return config;
+}
+
+function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
+  const { nodes = [], extraArgs = {}, componentMounts = {} } = config;
+  const notices = new Set<string>();
+  const ignore = (what: string, lack: string) =>
+    notices.add(`${what} is ignored: hollow nodes have no ${lack}`);
+  const ofComponents = Object.values(componentMounts).flat();
+  for (const { ports = [], mounts = [], kubeProxyArgs = {} } of nodes) {
+    for (const { containerPort } of ports) ignore(`port ${containerPort}`, 'network');
+    for (const flag of Object.keys(kubeProxyArgs)) ignore(`--${flag} of kube-proxy`, 'network');
+    for (const { hostPath, containerPath, isInLab } of mounts) {
+      if (isInLab === true)
+        notices.add(
+          `hollow nodes have no file system, so --${AUDIT_LOG} is in data/audit of the lab's folder`,
+        );
+      else if (!ofComponents.some((mount) => isWithin(mount.hostPath, hostPath)))
+        ignore(`the mount ${containerPath}`, 'file system');
+    }
+  }
+  if (config.proxyMode !== undefined) ignore('the mode of kube-proxy', 'network');
+  if (config.registries !== undefined) ignore('the configuration of registries', 'container runtime');
+  // All members share the loopback interface, where a fixed port would collide with other members and labs.
+  const etcd = Object.entries(extraArgs.etcd ?? {});
+  const own = etcd.filter(([, value]) => value.includes(MEMBER_ADDRESS));
+  for (const [flag] of own) ignore(`--${flag} of etcd`, 'network');
+  for (const notice of notices) tell(notice);
+  return {
+    ...config,
+    registries: undefined,
+    proxyMode: undefined,
+    ipvsScheduler: undefined,
+    nodes: config.nodes?.map(({ ports: _, ...node }) => node),
+    ...(own.length > 0 && {
+      extraArgs: { ...extraArgs, etcd: Object.fromEntries(etcd.filter((flag) => !own.includes(flag))) },
+    }),
+  };
+}
+
+/** Whether the file has registry settings that the Docker runtime cannot apply. */
+export function needsContainerd({ registries }: LabConfig): boolean {
+  return registries?.hostsDir !== undefined || registries?.hostMirrors !== undefined;
+}

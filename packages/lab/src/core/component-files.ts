@@ -1,0 +1,98 @@
+/**
+ * Files of the machine that control plane components read and write at the paths of a kubeadm cluster. A container mounts them there. A
+ * process cannot, so its flags point to links in its data folder instead, which `folder/component-files.ts` creates. Pure.
+ */
+import { posix } from 'node:path';
+import { describeMember } from './description.ts';
+import type { MemberPaths } from './member-command.ts';
+import type { LabPlan, MemberPlan } from './plan.ts';
+import type { NodeMount } from './settings.ts';
+import { isPart } from './upstream.ts';
+
+export const KUBEADM_PKI = '/etc/kubernetes/pki';
+/** The only flag with a file that the component writes. */
+export const AUDIT_LOG = 'audit-log-path';
+/** In the value of a flag, stands for the address that the member listens on. */
+export const MEMBER_ADDRESS = '$(MEMBER_ADDRESS)';
+
+/** A file that a flag names. */
+export interface ComponentFile {
+  readonly flag: string;
+  /** The path in the flag. */
+  readonly path: string;
+  /** The mount of just this file. */
+  readonly mount: NodeMount;
+  /** The name of the link through which a process reaches the file. For the audit log, which is rotated, it is a link to the folder. */
+  readonly link: string;
+}
+
+/** The part of the innermost mount that is at `path`. Undefined if no mount contains the path. */
+export function mountAt(mounts: readonly NodeMount[], path: string): NodeMount | undefined {
+  const containerPath = posix.resolve('/', path);
+  const [mount] = mounts
+    .filter((each) => isWithin(containerPath, each.containerPath))
+    .toSorted((a, b) => b.containerPath.length - a.containerPath.length);
+  if (mount === undefined) return undefined;
+  const rest = posix.relative(posix.resolve('/', mount.containerPath), containerPath);
+  return { ...mount, hostPath: posix.join(mount.hostPath, rest), containerPath };
+}
+
+export function isWithin(path: string, folder: string): boolean {
+  return !/^\.\.(\/|$)/.test(posix.relative(posix.resolve('/', folder), posix.resolve('/', path)));
+}
+
+/** The absolute path on the machine. */
+export function hostPathOf({ hostPath, isInLab }: NodeMount, labFolder: string): string {
+  return isInLab === true ? posix.join(labFolder, hostPath) : hostPath;
+}
+
+export function componentMounts(plan: Pick<LabPlan, 'componentMounts'>, kind: string): readonly NodeMount[] {
+  return (isPart(kind) ? plan.componentMounts?.[kind] : undefined) ?? [];
+}
+
+/** The mounted files that these flags name. */
+export function componentFiles(
+  args: Readonly<Record<string, string>>,
+  mounts: readonly NodeMount[],
+): ComponentFile[] {
+  return Object.entries(args).flatMap(([flag, value]) =>
+    value.split(',').flatMap((path, index) => {
+      const mount = path.startsWith('/') ? mountAt(mounts, path) : undefined;
+      return mount === undefined ? [] : [{ flag, path, mount, link: `${encodeURIComponent(flag)}-${index}` }];
+    }),
+  );
+}
+
+/** The member's own copy of a file in kubeadm's folder of certificates. Undefined for other paths. */
+export function ownPkiFile(path: string, config: string): string | undefined {
+  if (!path.startsWith(`${KUBEADM_PKI}/`)) return undefined;
+  return `${config}/pki/${path.slice(KUBEADM_PKI.length + 1).replaceAll('/', '-')}`;
+}
+
+export const linksFolder = (data: string) => `${data}/files`;
+
+/** The user's flags for a member, with the paths at which it finds their files. */
+export function extraArgsOf(
+  plan: LabPlan,
+  member: MemberPlan,
+  { config, data }: MemberPaths,
+): Readonly<Record<string, string>> | undefined {
+  const { kind, address = '0.0.0.0' } = member;
+  if (!isPart(kind)) return undefined;
+  const args = plan.extraArgs?.[kind] ?? {};
+  const mounts = plan.componentMounts?.[kind];
+  const files = componentFiles(args, mounts ?? []);
+  const place = (flag: string, word: string) => {
+    const file = files.find((each) => each.flag === flag && each.path === word);
+    if (file === undefined) return (mounts && ownPkiFile(word, config)) ?? word;
+    if (describeMember(plan, member).runsAs === 'container') return word;
+    const link = `${linksFolder(data)}/${file.link}`;
+    return flag === AUDIT_LOG ? `${link}/${posix.basename(file.mount.hostPath)}` : link;
+  };
+  return Object.fromEntries(
+    Object.entries(args).map(([flag, value]) => {
+      const words = value.replaceAll(MEMBER_ADDRESS, address).split(',');
+      return [flag, words.map((word) => place(flag, word)).join(',')];
+    }),
+  );
+}

@@ -1,0 +1,80 @@
+/** Prepares the mounted files of control plane components. See `core/component-files.ts`. */
+import { existsSync, statSync } from 'node:fs';
+import { appendFile, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join, posix } from 'node:path';
+import { decodeText } from '@kubelab/component-base/text';
+import {
+  AUDIT_LOG,
+  componentFiles,
+  componentMounts,
+  hostPathOf,
+  linksFolder,
+  mountAt,
+  ownPkiFile,
+} from '../core/component-files.ts';
+import { describeLab } from '../core/description.ts';
+import type { NodeMount } from '../core/settings.ts';
+import { isPart } from '../core/upstream.ts';
+import type { DriverLab } from '../drivers/driver.ts';
+
+/** The fields with which kubeconfigs and the components' configuration files refer to other files, in YAML or JSON. */
+const FILE_FIELDS =
+  'path|kubeConfigFile|certificate-authority|client-certificate|client-key|(?:ca|cert|key)File|endpoint';
+const REFERENCE = new RegExp(`(\\b(?:${FILE_FIELDS})["']?\\s*:\\s*["']?(?:unix://)?)([^\\s"',}]+)`, 'g');
+/** An admission configuration names a plugin's file, which names a kubeconfig, which names a certificate. */
+const DEPTH_MAX = 4;
+
+interface Place {
+  readonly mounts: readonly NodeMount[];
+  readonly labFolder: string;
+  readonly config: string;
+}
+
+export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<void> {
+  for (const { name, kind, runsAs } of describeLab(plan).members) {
+    const mounts = componentMounts(plan, kind);
+    const files = componentFiles((isPart(kind) ? plan.extraArgs?.[kind] : undefined) ?? {}, mounts);
+    const place = { mounts, labFolder: folder.path, config: folder.config(name) };
+    for (const { flag, path, mount, link } of files) {
+      const file = hostPathOf(mount, folder.path);
+      // An engine would create what is missing as a folder that belongs to root.
+      if (flag === AUDIT_LOG && !existsSync(file)) {
+        await mkdir(dirname(file), { recursive: true });
+        await appendFile(file, '', { mode: 0o600 });
+      }
+      if (runsAs === 'container') continue;
+      const at = join(linksFolder(folder.data(name)), link);
+      await mkdir(dirname(at), { recursive: true });
+      const target = flag === AUDIT_LOG ? dirname(file) : await usableFile(path, `${at}.copy`, place);
+      await rm(at, { force: true });
+      await symlink(target ?? file, at);
+    }
+  }
+}
+
+/**
+ * The file on the machine that a process can use in place of `path`. If the file refers to other mounted files, this is a copy at `copy`
+ * with their paths replaced. Otherwise it is the user's own file, so that the component sees changes to it.
+ */
+async function usableFile(path: string, copy: string, place: Place, depth = 0): Promise<string | undefined> {
+  const mount = mountAt(place.mounts, path);
+  if (mount === undefined) return ownPkiFile(path, place.config);
+  const file = hostPathOf(mount, place.labFolder);
+  const found = statSync(file, { throwIfNoEntry: false });
+  if (found === undefined) return undefined;
+  if (!found.isFile() || depth === DEPTH_MAX) return file;
+  const text = decodeText(await readFile(file), file);
+  const targets = new Map<string, string>();
+  for (const [, , named = ''] of text.matchAll(REFERENCE)) {
+    const next = posix.resolve(posix.dirname(path), named);
+    const target = await usableFile(next, `${copy}-${targets.size}`, place, depth + 1);
+    if (target !== undefined) targets.set(named, target);
+  }
+  if (targets.size === 0) return file;
+  const changed = text.replace(
+    REFERENCE,
+    (_, field: string, named: string) => field + (targets.get(named) ?? named),
+  );
+  await writeFile(copy, changed, { mode: 0o600 });
+  return copy;
+}
