@@ -62,7 +62,8 @@ export function containerdRegistries(
   return Object.keys(registries).length === 0 ? undefined : registries;
 }
 
-function namesContainer(url: string): boolean {
+/** A host name without a dot is usually the name of a container. */
+export function namesContainer(url: string): boolean {
   return /^\w+:\/\/(?!localhost\b)[\w-]+(:|\/|$)/.test(url);
 }
 

@@ -106,7 +106,10 @@ suite('kubeadm patches', () => {
       'system-reserved': 'cpu=1',
       'eviction-hard': 'nodefs.available<0%,nodefs.inodesFree<0%,imagefs.available<0%,memory.available<1Gi',
     });
-    assert.deepEqual(nodes?.[0]?.kubeProxyArgs, { 'metrics-bind-address': '0.0.0.0:10249' });
+    assert.deepEqual(nodes?.[0]?.kubeProxyArgs, {
+      'metrics-bind-address': '0.0.0.0:10249',
+      'secure-port': '0',
+    });
     assert.deepEqual([proxyMode, ipvsScheduler, notices], ['ipvs', 'lc', []]);
   });
 
@@ -181,6 +184,17 @@ suite('other settings of kind files', () => {
     ]);
     for (const text of ['[a', 'a = [1', 'a', 'a = "b', `a = ${'['.repeat(99)}`])
       assert.throws(() => readToml(text), /^Error: expected/);
+  });
+
+  test("ports and mounts that rely on the layout of kind's nodes are reported", async () => {
+    const extraMounts = [{ hostPath: '/a', containerPath: '/var/local-path-provisioner/' }];
+    const { notices } = await read({
+      nodes: [{ extraMounts, extraPortMappings: [{ containerPort: 6443 }] }],
+    });
+    assert.match(
+      notices.join('\n'),
+      /^the mount .* has no effect.*\nport 6443 does not lead to the control plane/,
+    );
   });
 
   test('notices about ports and mounts depend on the driver', async () => {

@@ -24,6 +24,18 @@ export interface KindReader {
 /** kubeadm uses these files if they exist, instead of generating them. */
 const AUTHORITIES = ['ca.crt', 'sa.key', 'front-proxy-ca.crt'].map((name) => `${KUBEADM_PKI}/${name}`);
 
+/** Folders of kind's nodes that files mount to keep or supply their contents, and that kubelab's nodes do not use. */
+const UNUSED_PATHS: Readonly<Record<string, string>> = {
+  '/var/local-path-provisioner': 'persistent volumes are stored elsewhere',
+  '/var/lib/containerd': 'images are stored elsewhere',
+  '/var/lib/etcd': 'etcd does not run on a node',
+  '/etc/containerd/config.toml': 'kubelab generates the configuration of containerd',
+  '/var/lib/kubelet/config.json': 'the kubelet only takes credentials from imagePullSecrets',
+};
+
+/** The ports of the API server, etcd, the controller manager and the scheduler. */
+const CONTROL_PLANE_PORTS = new Set([6443, 2379, 2381, 10_257, 10_259]);
+
 export function readKindNode(value: unknown, path: string, reader: KindReader): KindNode {
   const fields = new Fields(value, path);
   const node: KindNode = {
@@ -35,6 +47,9 @@ export function readKindNode(value: unknown, path: string, reader: KindReader): 
     patches: readPatches(fields, reader.parseYaml),
   };
   fields.end();
+  for (const { containerPort } of node.role === 'control-plane' ? (node.ports ?? []) : [])
+    if (CONTROL_PLANE_PORTS.has(containerPort))
+      reader.tell(`port ${containerPort} does not lead to the control plane, which does not run on a node`);
   const isSameVersion =
     /(^|\/)kindest\/node:/.test(node.image ?? '') &&
     minorOf(node.image) === Number(KUBERNETES_VERSION.split('.')[1]);
@@ -50,6 +65,8 @@ function readKindMount(value: unknown, path: string, { tell }: KindReader): Node
   const { selinuxRelabel: _, propagation: __, ...known } = value as Record<string, unknown>;
   const mount = readMount(known, path);
   const { containerPath } = mount;
+  const unused = UNUSED_PATHS[containerPath.replace(/\/$/, '')];
+  if (unused !== undefined) tell(`the mount ${containerPath} has no effect on the cluster: ${unused}`);
   if (propagation !== 'None')
     tell(
       `propagation of ${containerPath} is ignored: file systems that are mounted below it later are not shared with the host`,

@@ -30,9 +30,9 @@ function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
   const ignore = (what: string, lack: string) =>
     notices.add(`${what} is ignored: hollow nodes have no ${lack}`);
   const ofComponents = Object.values(componentMounts).flat();
-  for (const { ports = [], mounts = [], kubeProxyArgs = {} } of nodes) {
+  for (const { ports = [], mounts = [], kubeProxyArgs } of nodes) {
     for (const { containerPort } of ports) ignore(`port ${containerPort}`, 'network');
-    for (const flag of Object.keys(kubeProxyArgs)) ignore(`--${flag} of kube-proxy`, 'network');
+    if (kubeProxyArgs !== undefined) ignore('KubeProxyConfiguration', 'network');
     for (const { hostPath, containerPath, isInLab } of mounts) {
       if (isInLab === true)
         notices.add(

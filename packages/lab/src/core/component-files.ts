@@ -4,9 +4,8 @@
  */
 import { posix } from 'node:path';
 import { describeMember } from './description.ts';
-import type { MemberPaths } from './member-command.ts';
+import { mountAt, type NodeMount } from './mounts.ts';
 import type { LabPlan, MemberPlan } from './plan.ts';
-import type { NodeMount } from './settings.ts';
 import { isPart } from './upstream.ts';
 
 export const KUBEADM_PKI = '/etc/kubernetes/pki';
@@ -24,26 +23,6 @@ export interface ComponentFile {
   readonly mount: NodeMount;
   /** The name of the link through which a process reaches the file. For the audit log, which is rotated, it is a link to the folder. */
   readonly link: string;
-}
-
-/** The part of the innermost mount that is at `path`. Undefined if no mount contains the path. */
-export function mountAt(mounts: readonly NodeMount[], path: string): NodeMount | undefined {
-  const containerPath = posix.resolve('/', path);
-  const [mount] = mounts
-    .filter((each) => isWithin(containerPath, each.containerPath))
-    .toSorted((a, b) => b.containerPath.length - a.containerPath.length);
-  if (mount === undefined) return undefined;
-  const rest = posix.relative(posix.resolve('/', mount.containerPath), containerPath);
-  return { ...mount, hostPath: posix.join(mount.hostPath, rest), containerPath };
-}
-
-export function isWithin(path: string, folder: string): boolean {
-  return !/^\.\.(\/|$)/.test(posix.relative(posix.resolve('/', folder), posix.resolve('/', path)));
-}
-
-/** The absolute path on the machine. */
-export function hostPathOf({ hostPath, isInLab }: NodeMount, labFolder: string): string {
-  return isInLab === true ? posix.join(labFolder, hostPath) : hostPath;
 }
 
 export function componentMounts(plan: Pick<LabPlan, 'componentMounts'>, kind: string): readonly NodeMount[] {
@@ -75,7 +54,7 @@ export const linksFolder = (data: string) => `${data}/files`;
 export function extraArgsOf(
   plan: LabPlan,
   member: MemberPlan,
-  { config, data }: MemberPaths,
+  { config, data }: { readonly config: string; readonly data: string },
 ): Readonly<Record<string, string>> | undefined {
   const { kind, address = '0.0.0.0' } = member;
   if (!isPart(kind)) return undefined;

@@ -1,5 +1,8 @@
 import type { KubeProxyOptions } from './kube-proxy-options.ts';
+import type { NodeMount } from './mounts.ts';
 import type { OutsideStore, Part, PartArgs, PartMounts } from './upstream.ts';
+
+export type { NodeMount };
 
 export type DriverName = 'docker' | 'netns' | 'hollow';
 export type Timings = 'lab' | 'light' | 'kubernetes';
@@ -30,15 +33,6 @@ export interface NodeSettings {
 
 /** Kubelet flags that the user sets for a node, such as `max-pods: "20"`. */
 export type KubeletArgs = Readonly<Record<string, string>>;
-
-/** A folder of the machine that is mounted into the node. Pods can use it by `hostPath`. */
-export interface NodeMount {
-  readonly hostPath: string;
-  readonly containerPath: string;
-  readonly readOnly: boolean;
-  /** True if `hostPath` is relative to the lab's folder. */
-  readonly isInLab?: boolean | undefined;
-}
 
 /** A port of the machine that is forwarded to the node. */
 export interface NodePort {

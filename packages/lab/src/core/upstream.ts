@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/component-base';
-import type { NodeMount } from './settings.ts';
+import type { NodeMount } from './mounts.ts';
 
 /** The kinds of members that can run the upstream programs of Kubernetes and etcd. */
 export const PARTS = ['etcd', 'apiserver', 'scheduler', 'controller-manager'] as const;

@@ -3,10 +3,8 @@ export { COMPOSE_LAB, COMPOSE_PORTS, composePlan } from '../compose/plan.ts';
 export {
   AUDIT_LOG,
   componentFiles,
-  isWithin,
   KUBEADM_PKI,
   MEMBER_ADDRESS,
-  mountAt,
 } from '../core/component-files.ts';
 export { controlPlaneNodes, hostedBy, workerCount } from '../core/control-plane-pods.ts';
 export {
@@ -71,6 +69,7 @@ export {
 export { flagList, type FlagValues, memberCommand, registryForward } from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
 export { type MarkedNode, marksPatch, type NodeMarks } from '../core/node-marks.ts';
+export { isWithin, mountAt } from '../core/mounts.ts';
 export { isNodeName, NODE_NAME_MAX } from '../core/node-names.ts';
 export {
   apiAddress,

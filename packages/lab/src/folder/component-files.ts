@@ -7,13 +7,11 @@ import {
   AUDIT_LOG,
   componentFiles,
   componentMounts,
-  hostPathOf,
   linksFolder,
-  mountAt,
   ownPkiFile,
 } from '../core/component-files.ts';
 import { describeLab } from '../core/description.ts';
-import type { NodeMount } from '../core/settings.ts';
+import { hostPathOf, mountAt, type NodeMount } from '../core/mounts.ts';
 import { isPart } from '../core/upstream.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 

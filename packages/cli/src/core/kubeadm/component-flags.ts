@@ -7,6 +7,7 @@ import { flagSpecs as controllerManagerFlags } from '@kubelab/controller-manager
 import { etcdFlags } from '@kubelab/etcd-lite/flags';
 import { isSetByLab, MEMBER_ADDRESS, type Part, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { flags as schedulerFlags } from '@kubelab/scheduler/flags';
+import { namesContainer } from '../containerd-patches.ts';
 import { usableGates, usableRuntimeConfig } from '../kind-switches.ts';
 import { flagProblem } from '../kubelet-args.ts';
 import { always, ignored, isLoggingFlag, NO_EFFECT, type Setting } from './settings.ts';
@@ -21,7 +22,8 @@ const SPECS: Readonly<Record<Part, FlagSpecs>> = {
 /** Returns the value to pass to the component, if any. */
 type FlagRule = (setting: Setting) => string | void;
 
-const MANAGED = ignored('kubelab manages this flag');
+const IS_MANAGED = 'kubelab manages this flag';
+const MANAGED = ignored(IS_MANAGED);
 /** Files set this so that Prometheus can scrape the component, which pods can always do. */
 const BIND_ADDRESS = always(['0.0.0.0', '::'], MANAGED);
 const GATES: FlagRule = (setting) => usableGates(splitList(setting.text), setting.tell, true).join(',');
@@ -51,6 +53,13 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
     'bind-address': BIND_ADDRESS,
     'secure-port': always(['6443'], MANAGED),
     'cert-dir': MANAGED,
+    'oidc-issuer-url'({ text, tell }) {
+      if (namesContainer(text) || /^https:\/\/(localhost|127\.0\.0\.1)\b/.test(text))
+        tell(
+          `the API server does not run on a node or on the Docker network "kind", so it may not reach ${text}`,
+        );
+      return text;
+    },
     'allow-privileged': always(['true'], (setting) => setting.refuse('privileged pods cannot be turned off')),
     'audit-log-path': ({ text }) => (/^\/dev\/std(out|err)$/.test(text) ? '-' : text),
   },
@@ -69,7 +78,7 @@ export function componentFlag(part: Part, setting: Setting): string | undefined 
   const { key: name, text } = setting;
   if (isLoggingFlag(name)) return undefined;
   if (Object.hasOwn(RULES[part], name)) return RULES[part][name]?.(setting) ?? undefined;
-  if (isSetByLab(part, name)) return void MANAGED(setting);
+  if (isSetByLab(part, name)) return setting.ignore(IS_MANAGED);
   const argv = [`--${name}=${text}`];
   if (Object.hasOwn(SPECS[part], name)) {
     const problem = flagProblem(SPECS[part], argv);
@@ -81,5 +90,5 @@ export function componentFlag(part: Part, setting: Setting): string | undefined 
     return undefined;
   }
   const why = `kubelab's ${PROGRAM_NAMES[part]} does not have this flag`;
-  return part === 'apiserver' && ACCESS_FLAG.test(name) ? setting.refuse(why) : void setting.ignore(why);
+  return part === 'apiserver' && ACCESS_FLAG.test(name) ? setting.refuse(why) : setting.ignore(why);
 }

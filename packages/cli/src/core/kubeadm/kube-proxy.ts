@@ -44,5 +44,8 @@ export function proxySettings(comparison: Comparison): ProxySettings {
     'conntrack.tcpCloseWaitTimeout': duration('conntrack-tcp-timeout-close-wait'),
     logging: NO_EFFECT,
   });
+  // kubelab's kube-proxy serves its metrics over HTTPS on this port of the node's address, which the file claims for plain HTTP.
+  if (/^(?!127\.|\[::1\]).*:10249$/.test(settings.args['metrics-bind-address'] ?? ''))
+    settings.args['secure-port'] = '0';
   return settings;
 }

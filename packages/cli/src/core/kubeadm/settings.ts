@@ -26,14 +26,14 @@ export class Setting {
   }
 
   get text(): string {
-    return typeof this.value === 'object' ? this.fail('expected a string') : flagValue(String(this.value));
+    return typeof this.value === 'string' ? flagValue(this.value) : this.fail('expected a string');
   }
 
   get list(): readonly unknown[] {
     return Array.isArray(this.value) ? this.value : this.fail('expected a list');
   }
 
-  ignore(why: string): void {
+  ignore(why: string): undefined {
     this.tell(`${this.name} is ignored: ${why}`);
   }
 

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { quantityValue } from '@kubelab/api/quantity';
-import { componentMounts, hostPathOf } from '../../core/component-files.ts';
+import { componentMounts } from '../../core/component-files.ts';
 import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hasIpv6 } from '../../core/ip-family.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
+import { hostPathOf, type NodeMount } from '../../core/mounts.ts';
 import { type LabPlan, machineName, type MemberPlan } from '../../core/plan.ts';
-import type { NodeMount } from '../../core/settings.ts';
 import type { MemberState } from '../driver.ts';
 import { LABELS } from './objects.ts';
 import { sharedCommand, sharingWith } from './shared-container.ts';

@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { hostPathOf } from '../../core/component-files.ts';
 import { controlPlaneNodes } from '../../core/control-plane-pods.ts';
 import { memberCommand } from '../../core/member-command.ts';
+import { hostPathOf } from '../../core/mounts.ts';
 import { findMember, LESSON_NODES, machineName, type MemberPlan } from '../../core/plan.ts';
 import type { ProcessSpec } from '../../processes/process-manager.ts';
 import { kubelabCommand } from '../../self.ts';

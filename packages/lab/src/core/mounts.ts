@@ -1,0 +1,31 @@
+/** Mounts of the machine's files, and the paths in them. Pure. */
+import { posix } from 'node:path';
+
+/** A folder of the machine that is mounted into the node. Pods can use it by `hostPath`. */
+export interface NodeMount {
+  readonly hostPath: string;
+  readonly containerPath: string;
+  readonly readOnly: boolean;
+  /** True if `hostPath` is relative to the lab's folder. */
+  readonly isInLab?: boolean | undefined;
+}
+
+/** The part of the innermost mount that is at `path`. Undefined if no mount contains the path. */
+export function mountAt(mounts: readonly NodeMount[], path: string): NodeMount | undefined {
+  const containerPath = posix.resolve('/', path);
+  const [mount] = mounts
+    .filter((each) => isWithin(containerPath, each.containerPath))
+    .toSorted((a, b) => b.containerPath.length - a.containerPath.length);
+  if (mount === undefined) return undefined;
+  const rest = posix.relative(posix.resolve('/', mount.containerPath), containerPath);
+  return { ...mount, hostPath: posix.join(mount.hostPath, rest), containerPath };
+}
+
+export function isWithin(path: string, folder: string): boolean {
+  return !/^\.\.(\/|$)/.test(posix.relative(posix.resolve('/', folder), posix.resolve('/', path)));
+}
+
+/** The absolute path on the machine. */
+export function hostPathOf({ hostPath, isInLab }: NodeMount, labFolder: string): string {
+  return isInLab === true ? posix.join(labFolder, hostPath) : hostPath;
+}
