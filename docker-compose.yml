@@ -335,6 +335,14 @@ services:
       - SYS_ADMIN
       - NET_ADMIN
       - SYS_PTRACE
+      - DAC_READ_SEARCH
+      - IPC_LOCK
+      - IPC_OWNER
+      - LEASE
+      - LINUX_IMMUTABLE
+      - NET_BROADCAST
+      - SYSLOG
+      - SYS_NICE
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000
@@ -393,6 +401,14 @@ services:
       - SYS_ADMIN
       - NET_ADMIN
       - SYS_PTRACE
+      - DAC_READ_SEARCH
+      - IPC_LOCK
+      - IPC_OWNER
+      - LEASE
+      - LINUX_IMMUTABLE
+      - NET_BROADCAST
+      - SYSLOG
+      - SYS_NICE
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000
@@ -451,6 +467,14 @@ services:
       - SYS_ADMIN
       - NET_ADMIN
       - SYS_PTRACE
+      - DAC_READ_SEARCH
+      - IPC_LOCK
+      - IPC_OWNER
+      - LEASE
+      - LINUX_IMMUTABLE
+      - NET_BROADCAST
+      - SYSLOG
+      - SYS_NICE
     device_cgroup_rules:
       - a *:* rwm
     cpu_period: 100000

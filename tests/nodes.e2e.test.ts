@@ -31,6 +31,10 @@ const pod = (name: string, container: object, spec: object = {}) => ({
 const PODS = [
   pod('web', { resources: { requests: { cpu: '100m' }, limits: { cpu: '1', memory: '64Mi' } } }),
   pod('admin', { command: ['sleep', '1000'], securityContext: { privileged: true } }),
+  pod('capable', {
+    command: ['sleep', '1000'],
+    securityContext: { capabilities: { add: ['IPC_LOCK', 'SYS_TIME'], drop: ['ALL'] } },
+  }),
   pod('crash', { command: ['sh', '-c', 'echo run; exit 3'] }),
   // The container itself has no limit.
   pod(
@@ -86,6 +90,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
       '--for=condition=Ready',
       'pod/web',
       'pod/admin',
+      'pod/capable',
       'pod/collector',
       '--timeout=120s',
     ]);
@@ -167,6 +172,18 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
   test('a privileged container may mount file systems', async () => {
     const mount = (name: string) => lab.kubectl(['exec', name, '--', 'mount', '-t', 'tmpfs', 'none', '/tmp']);
     assert.deepEqual([(await mount('admin')).code === 0, (await mount('web')).code === 0], [true, false]);
+  });
+
+  test('no container gets SYS_TIME, and an event tells a pod that asks for it', async () => {
+    const maskOf = async (name: string) => {
+      const status = await lab.kubectlOk(['exec', name, '--', 'cat', '/proc/self/status']);
+      return BigInt(`0x${/CapBnd:\s*(\w+)/.exec(status)?.[1]}`);
+    };
+    const [ipcLock, sysTime] = [1n << 14n, 1n << 25n];
+    assert.equal(await maskOf('capable'), ipcLock);
+    assert.equal((await maskOf('admin')) & (ipcLock | sysTime), ipcLock);
+    const events = await lab.kubectlOk(['get', 'events', '--field-selector=reason=CapabilitiesNotGranted']);
+    assert.match(events, /Warning .*pod\/capable .*: SYS_TIME$/m);
   });
 
   test('an attached container sees the end of its input', async () => {

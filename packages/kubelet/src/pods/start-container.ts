@@ -7,6 +7,7 @@ import {
   NO_FEATURES,
   seLinuxOptions,
 } from '../core/security-modules.ts';
+import { boundingSet, fitCapabilities } from '../core/capabilities.ts';
 import type { WaitingReason } from '../core/container-status.ts';
 import {
   ConfigError,
@@ -35,12 +36,14 @@ import {
   podIdentity,
   type PodRuntime,
 } from '../core/types.ts';
+import { textOrEmpty } from '../files.ts';
 import { ImageError } from '../images/image-manager.ts';
 import { fieldContext } from '../node/node-facts.ts';
 import type { Grant } from '../optional/part.ts';
 import type {
   ContainerConfig,
   ContainerRecord,
+  ContainerSecurity,
   CpusetResources,
   EngineFeatures,
   ImageInfo,
@@ -187,7 +190,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       isTask: isTask(pod, action.container),
       podAnnotations: pod.metadata.annotations,
       security: {
-        ...security,
+        ...(await withinNode(deps, input, security, features)),
         securityModules: securityModuleOptions(pod, spec, features),
         ...(security.seccomp.type === 'localhost'
           ? { seccomp: { type: 'localhost', path: profilePath(deps, security.seccomp.path) } }
@@ -235,6 +238,28 @@ function checkSecurityModules(
       `SELinux is not enabled on the host: ${spec.name} runs without its labels`,
       spec.name,
     );
+}
+
+/** Removes the capabilities that the node lacks. Most programs that ask for one, such as `SYS_MODULE`, also work without it. */
+async function withinNode(
+  deps: PodDeps,
+  { pod, action }: StartInput,
+  security: ContainerSecurity,
+  { unknownCapabilities = [] }: EngineFeatures,
+): Promise<ContainerSecurity> {
+  const { privileged, capabilitiesAdd, capabilitiesDrop } = security;
+  if (deps.runtime.isHollow || (!privileged && capabilitiesAdd.length + capabilitiesDrop.length === 0))
+    return security;
+  const own = boundingSet(await textOrEmpty('/proc/self/status'));
+  if (own === undefined) return security;
+  const available = own.filter((name) => !unknownCapabilities.includes(name));
+  const { lists, withheld, isNamed } = fitCapabilities(security, available);
+  const { name } = action.container.spec;
+  if (withheld.length > 0) {
+    const message = `Container ${name} runs without capabilities that this node does not have: ${withheld.join(', ')}`;
+    deps.event(pod, isNamed ? 'Warning' : 'Normal', 'CapabilitiesNotGranted', message, name);
+  }
+  return { ...security, ...lists };
 }
 
 function failed(

@@ -103,6 +103,8 @@ export interface EngineFeatures {
   readonly appArmor: boolean;
   readonly seLinux: boolean;
   readonly userNamespaces: boolean;
+  /** Linux capabilities that are newer than the engine. */
+  readonly unknownCapabilities?: readonly string[];
 }
 
 export interface PodIdentity {

@@ -2,6 +2,7 @@ import { memberCidrIpv6 } from '../core/ip-family.ts';
 import { memberCommand } from '../core/member-command.ts';
 import { inside, type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { PROXY_VARIABLES } from '../core/proxies.ts';
+import { POD_CAPABILITIES } from '../drivers/docker/capabilities.ts';
 import {
   CONTAINER_PATHS,
   IPV6_SYSCTLS,
@@ -162,7 +163,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
         entrypoint: [...NODE_ENTRY],
         environment: fromShell(PROXY_VARIABLES),
         command,
-        cap_add: [...NODE_PRIVILEGES.capabilities],
+        cap_add: [...NODE_PRIVILEGES.capabilities, ...POD_CAPABILITIES],
         security_opt: [...common.security_opt, ...NODE_PRIVILEGES.securityOptions],
         device_cgroup_rules: ['a *:* rwm'],
         cpu_period: cpuPeriodUs,

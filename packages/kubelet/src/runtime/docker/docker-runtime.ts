@@ -36,7 +36,7 @@ import {
   removeImage,
 } from './images.ts';
 import { lowestOomScore } from '../../user-namespace.ts';
-import { privilegedReplacement, withPrivileges } from './privileged.ts';
+import { privilegedReplacement, unknownCapabilities, withPrivileges } from './privileged.ts';
 import { PodPorts, type SandboxPlace } from './port-forward.ts';
 import { addressesOf, containerRecord, isSandbox, sandboxRecord } from './records.ts';
 import { execSync } from './exec-sync.ts';
@@ -173,9 +173,15 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
  * tested on a machine with SELinux.
  */
 async function featuresOf(engine: Engine): Promise<EngineFeatures> {
-  const { SecurityOptions = [] } = (await call(engine.info())) as { SecurityOptions?: string[] };
+  const info = (await call(engine.info())) as { SecurityOptions?: string[]; ServerVersion?: string };
+  const { SecurityOptions = [], ServerVersion = '' } = info;
   const has = (name: string) => SecurityOptions.some((option) => option.includes(`name=${name}`));
-  return { appArmor: has('apparmor'), seLinux: has('selinux'), userNamespaces: has('userns') };
+  return {
+    appArmor: has('apparmor'),
+    seLinux: has('selinux'),
+    userNamespaces: has('userns'),
+    unknownCapabilities: unknownCapabilities(ServerVersion),
+  };
 }
 
 /** The engine needs the text of a seccomp profile instead of its path. */

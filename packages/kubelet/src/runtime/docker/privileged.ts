@@ -2,25 +2,25 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
+import { boundingSet, CAPABILITIES as ALL_CAPABILITIES } from '../../core/capabilities.ts';
 
-/** The names that these engines know, in the order of the kernel's numbers. */
-const CAPABILITIES = (
-  'CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE NET_BIND_SERVICE ' +
-  'NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT ' +
-  'SYS_ADMIN SYS_BOOT SYS_NICE SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL ' +
-  'SETFCAP MAC_OVERRIDE MAC_ADMIN SYSLOG WAKE_ALARM BLOCK_SUSPEND AUDIT_READ'
-).split(' ');
+/** Engines before `LIMITING_VERSION` reject these names. */
+const NEWER_CAPABILITIES = ['PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
+const CAPABILITIES = ALL_CAPABILITIES.filter((name) => !NEWER_CAPABILITIES.includes(name));
 /** From this version on, Docker only grants the capabilities that it has itself. */
 const LIMITING_VERSION = 23;
 /** Folders in `/dev` that are private to each container. */
 const OWN_DEVICES = new Set(['pts', 'shm', 'fd', 'mqueue', 'console', 'ptmx']);
 const DEVICES_MAX = 1000;
 
+export function unknownCapabilities(engineVersion: string): readonly string[] {
+  return Number.parseInt(engineVersion, 10) < LIMITING_VERSION ? NEWER_CAPABILITIES : [];
+}
+
 /** `status` is the text of `/proc/self/status`. Undefined if no capability is missing. */
 export function limitedCapabilities(status: string, lastNumber: number): readonly string[] | undefined {
-  const mask = BigInt(`0x${/^CapBnd:\s*([0-9a-f]+)$/m.exec(status)?.[1] ?? '0'}`);
   const known = CAPABILITIES.slice(0, lastNumber + 1);
-  const own = known.filter((_, number) => ((mask >> BigInt(number)) & 1n) === 1n);
+  const own = (boundingSet(status) ?? []).filter((name) => known.includes(name));
   return own.length === known.length ? undefined : own;
 }
 

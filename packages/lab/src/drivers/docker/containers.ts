@@ -61,7 +61,7 @@ export function networkName(plan: LabPlan): string {
   return plan.compose?.network ?? `kubelab-${machineName(plan)}`;
 }
 
-/** The extra privileges of a node's container. They are the minimum that a nested engine needs, and do not allow setting the clock. */
+/** The privileges that a node's nested engine needs. They do not allow setting the clock. `capabilities.ts` has those for pods. */
 export const NODE_PRIVILEGES = {
   // runc needs SYS_PTRACE to enter the namespaces of a container that does not run as root.
   capabilities: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'],

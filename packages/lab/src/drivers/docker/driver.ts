@@ -21,6 +21,7 @@ import {
   refuseToCutPod,
   staticPodLog,
 } from '../static-pods.ts';
+import { runNode } from './capabilities.ts';
 import {
   CONTAINER_PATHS,
   type ContainerContext,
@@ -359,7 +360,8 @@ async function startMember(
     await docker('rm', '--force', '--volumes', container.id);
   }
   // The image is built locally. An image of the same name in a registry cannot be trusted.
-  await docker('run', '--detach', '--pull=never', ...words);
+  const all = ['--detach', '--pull=never', ...words];
+  await (member.kind === 'node' ? runNode(containerName(plan, member), all) : docker('run', ...all));
 }
 
 async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {

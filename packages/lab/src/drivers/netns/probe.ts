@@ -5,7 +5,7 @@ import { CommandError, run } from '../../run.ts';
 import { missingTools } from '../../tools.ts';
 import type { Probe } from '../driver.ts';
 
-const TOOLS = ['ip', 'nft', 'unshare', 'nsenter', 'dockerd', 'containerd', 'runc', 'docker'];
+const TOOLS = ['ip', 'nft', 'unshare', 'nsenter', 'setpriv', 'dockerd', 'containerd', 'runc', 'docker'];
 
 /** Whether this machine can run nodes in namespaces. `missing` lists the tools that can be installed. */
 export async function probeNetns(): Promise<Probe & { readonly missing?: readonly string[] }> {

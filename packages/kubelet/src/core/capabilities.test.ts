@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { boundingSet, CAPABILITIES, fitCapabilities } from './capabilities.ts';
+
+const MISSING = ['SYS_MODULE', 'SYS_TIME'];
+const AVAILABLE = CAPABILITIES.filter((name) => !MISSING.includes(name));
+
+function fit(capabilitiesAdd: string[], capabilitiesDrop: string[] = [], privileged = false) {
+  const { lists, ...rest } = fitCapabilities({ capabilitiesAdd, capabilitiesDrop, privileged }, AVAILABLE);
+  return { add: lists.capabilitiesAdd, drop: lists.capabilitiesDrop, ...rest };
+}
+
+test("a node's capabilities are read from its bounding set", () => {
+  assert.deepEqual(boundingSet('CapEff:\t0\nCapBnd:\t000001fffdfeffff\n'), AVAILABLE);
+  assert.equal(boundingSet(''), undefined);
+});
+
+test('a capability that the node lacks is withheld in any spelling, and other names are kept', () => {
+  assert.deepEqual(fit(['IPC_LOCK', 'cap_sys_time', 'SYS_MODULE', 'MISSPELLED'], ['ALL']), {
+    add: ['IPC_LOCK', 'MISSPELLED'],
+    drop: ['ALL'],
+    withheld: MISSING,
+    isNamed: true,
+  });
+  assert.deepEqual(fit(['SYS_PTRACE']), { add: ['SYS_PTRACE'], drop: [], withheld: [], isNamed: false });
+});
+
+test('a capability that the node lacks needs no drop, unless runtimes add it by default', () => {
+  assert.deepEqual(fit([], ['SYS_TIME', 'NET_RAW']).drop, ['NET_RAW']);
+  const request = { capabilitiesAdd: [], capabilitiesDrop: ['NET_RAW'], privileged: false };
+  assert.deepEqual(fitCapabilities(request, []).lists.capabilitiesDrop, ['NET_RAW']);
+});
+
+test('ALL and privileged mean the capabilities of the node', () => {
+  assert.deepEqual(fit(['all'], ['CHOWN', 'SYS_MODULE']), {
+    add: AVAILABLE.slice(1),
+    drop: ['CHOWN'],
+    withheld: ['SYS_TIME'],
+    isNamed: false,
+  });
+  assert.deepEqual(fit(['ALL', 'KILL'], ['ALL']).add, ['KILL']);
+  assert.deepEqual(fit([], [], true), { add: [], drop: [], withheld: MISSING, isNamed: false });
+});

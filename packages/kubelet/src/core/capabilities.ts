@@ -1,0 +1,61 @@
+/** Limits a container's Linux capabilities to those of its node. A runtime does not start a container that names any other. */
+import type { ContainerSecurity } from '../runtime/types.ts';
+
+/** In the order of the kernel's numbers. */
+export const CAPABILITIES: readonly string[] = (
+  'CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE NET_BIND_SERVICE ' +
+  'NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT ' +
+  'SYS_ADMIN SYS_BOOT SYS_NICE SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL ' +
+  'SETFCAP MAC_OVERRIDE MAC_ADMIN SYSLOG WAKE_ALARM BLOCK_SUSPEND AUDIT_READ PERFMON BPF CHECKPOINT_RESTORE'
+).split(' ');
+
+/** Runtimes give these to every container that does not drop them. */
+const DEFAULTS = (
+  'CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD ' +
+  'AUDIT_WRITE SETFCAP'
+).split(' ');
+
+/** The capabilities that a process can pass on, from the text of its `/proc/self/status`. Undefined if the text does not say. */
+export function boundingSet(status: string): string[] | undefined {
+  const digits = /^CapBnd:\s*([0-9a-f]+)$/m.exec(status)?.[1];
+  if (digits === undefined) return undefined;
+  const mask = BigInt(`0x${digits}`);
+  return CAPABILITIES.filter((_, number) => ((mask >> BigInt(number)) & 1n) === 1n);
+}
+
+type Request = Pick<ContainerSecurity, 'capabilitiesAdd' | 'capabilitiesDrop' | 'privileged'>;
+
+export interface FittedCapabilities {
+  readonly lists: Omit<Request, 'privileged'>;
+  /** What the container asks for, by name or as part of all capabilities, and does not get. */
+  readonly withheld: readonly string[];
+  /** Whether the container asks for one of those by name. */
+  readonly isNamed: boolean;
+}
+
+/** Names that are not capabilities are left to the runtime. As with containerd, dropping `ALL` cancels adding `ALL`. */
+export function fitCapabilities(request: Request, available: readonly string[]): FittedCapabilities {
+  const [added, dropped] = [request.capabilitiesAdd.map(plainName), request.capabilitiesDrop.map(plainName)];
+  const missing = CAPABILITIES.filter((name) => !available.includes(name));
+  const addsAll = added.includes('ALL') && !dropped.includes('ALL');
+  const notDropped = (names: readonly string[]) => names.filter((name) => !dropped.includes(name));
+  const without = (given: readonly string[], names: readonly string[]) =>
+    given.filter((name) => !names.includes(plainName(name)));
+  const named = missing.filter((name) => added.includes(name));
+  // A default is always dropped on request, in case the runtime has more capabilities than the kubelet.
+  const needNoDrop = missing.filter((name) => !DEFAULTS.includes(name));
+  return {
+    lists: {
+      capabilitiesAdd: addsAll
+        ? notDropped(available)
+        : without(request.capabilitiesAdd, ['ALL', ...missing]),
+      capabilitiesDrop: without(request.capabilitiesDrop, needNoDrop),
+    },
+    withheld: request.privileged ? missing : addsAll ? notDropped(missing) : named,
+    isNamed: named.length > 0,
+  };
+}
+
+function plainName(name: string): string {
+  return name.toUpperCase().replace(/^CAP_/, '');
+}

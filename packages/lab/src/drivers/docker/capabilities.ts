@@ -1,0 +1,43 @@
+/** The capabilities that a node's container has for the sake of its pods. docs/reference/nodes.md lists them. */
+import { docker, EngineError, tryDocker } from './engine.ts';
+
+/** Every supported engine knows these, so the Compose file can name them too. */
+export const POD_CAPABILITIES: readonly string[] = [
+  'DAC_READ_SEARCH',
+  'IPC_LOCK',
+  'IPC_OWNER',
+  'LEASE',
+  'LINUX_IMMUTABLE',
+  'NET_BROADCAST',
+  'SYSLOG',
+  'SYS_NICE',
+];
+
+/** Engines in sandboxes often lack the first. The others need Linux 5.9 and Docker 23. */
+const WHERE_AVAILABLE = ['SYS_RESOURCE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
+
+/** Starts a node's container with as many of these capabilities as the engine grants. An engine cannot be asked which it has. */
+export async function runNode(
+  name: string,
+  words: readonly string[],
+  wanted: readonly string[] = [...POD_CAPABILITIES, ...WHERE_AVAILABLE],
+): Promise<void> {
+  try {
+    await docker('run', ...wanted.map((each) => `--cap-add=${each}`), ...words);
+  } catch (error) {
+    const fewer = error instanceof EngineError ? withoutRejected(wanted, error.message) : wanted;
+    if (fewer.length === wanted.length) throw error;
+    // If runc failed, the container already exists.
+    await tryDocker('rm', '--force', name);
+    await runNode(name, words, fewer);
+  }
+}
+
+function withoutRejected(wanted: readonly string[], message: string): readonly string[] {
+  const named = /invalid CapAdd.*"CAP_(\w+)"/.exec(message)?.[1];
+  if (named !== undefined) return wanted.filter((each) => each !== named);
+  // Before version 23, Docker leaves the check to runc, which does not name the capability.
+  if (!message.includes('apply caps')) return wanted;
+  const common = wanted.filter((each) => POD_CAPABILITIES.includes(each));
+  return common.length < wanted.length ? common : [];
+}
