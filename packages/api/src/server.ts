@@ -20,7 +20,7 @@ export {
   protobufWatchFrame,
 } from './codec/encode-protobuf.ts';
 export { yaml as yamlLibrary } from './codec/yaml.ts';
-export { objectOfProtobuf } from './codec/protobuf.ts';
+export { metadataOfProtobuf, objectOfProtobuf } from './codec/protobuf.ts';
 export { hasProtobuf } from './codec/protobuf-table.ts';
 export {
   addDefinition,

@@ -5,7 +5,15 @@ import type { FaultHooks, Injection, Phase } from './core/faults/fault-type.ts';
 import { type Fault, faultType } from './core/faults/index.ts';
 import type { Names } from './core/names.ts';
 import { type Change, type Moment, type Read, revisionOf, signatureOf, type Write } from './core/run.ts';
-import { type ApiRequest, decodeBody, type Delivery, permitsStaleList, preconditionOf } from './core/wire.ts';
+import {
+  type ApiRequest,
+  decodeBody,
+  type Delivery,
+  isExpiringLease,
+  isOn,
+  permitsStaleList,
+  preconditionOf,
+} from './core/wire.ts';
 import { isLeaderLock, type Observer } from './observer.ts';
 import type { Answer, Interceptor } from './proxy.ts';
 
@@ -99,13 +107,21 @@ export class Injector implements Interceptor, Injection {
       await this.hooks.beforeGuardedWrite?.({ request, type, body, precondition });
     const from = this.#observer.changes.length;
     const answer = await forward();
-    const { kind, metadata } = decodeBody(answer.body);
+    const decoded = decodeBody(answer.body);
+    const { kind, metadata } = decoded;
     const name = request.name ?? metadata?.name;
     const isLock = type === Lease || (metadata != null && isLeaderLock({ metadata } as KubeObject));
     if (answer.code >= 300) this.hasSeenError ||= this.phase !== 'armed' && !isLock && answer.code !== 404;
     else if (isLock) {
-      if (name !== undefined && !metadata?.ownerReferences?.length)
-        this.#locks.set(`${resource} ${namespace} ${name}`, { type, namespace, name });
+      const key = `${resource} ${namespace} ${name}`;
+      // Any other Lease stays after a crash in Kubernetes too, and the operator has to cope with it.
+      if (
+        name !== undefined &&
+        !metadata?.ownerReferences?.length &&
+        (type !== Lease || isExpiringLease(decoded))
+      )
+        this.#locks.set(key, { type, namespace, name });
+      else if (kind !== undefined) this.#locks.delete(key);
     } else {
       await this.#observer.catchUp(resource, { namespace, name });
       const changes = this.#observer.changes.slice(from).filter((change) => {
@@ -145,6 +161,8 @@ export class Injector implements Interceptor, Injection {
   }
 
   isBehind({ query }: ApiRequest): boolean {
+    // A streaming list starts with the current state, whatever revision it names.
+    if (isOn(query, 'sendInitialEvents')) return false;
     const from = Number(query.get('resourceVersion'));
     return from > 0 && from < (this.revision ?? 0);
   }

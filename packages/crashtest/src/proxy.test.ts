@@ -103,6 +103,32 @@ test('a write passes unchanged over HTTP/2, and a dropped response still commits
   assert.equal(bodies.length, 3);
 });
 
+test('repeated headers stay apart in HTTP/1.1, HTTP/2 and upgrades, and in responses', async (t) => {
+  const seen: unknown[] = [];
+  const note = ({ headersDistinct }: IncomingMessage) => seen.push(headersDistinct['impersonate-group']);
+  const { server, url, tls, send, open } = await proxied(t, (incoming, outgoing) => {
+    note(incoming);
+    outgoing.setHeader('warning', ['299 - "a"', '299 - "b"']).end();
+  });
+  server.on('upgrade', (incoming: IncomingMessage, socket: Socket) => {
+    note(incoming);
+    socket.end('HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: SPDY/3.1\r\n\r\n');
+  });
+  const groups = ['g1', 'cn=g2, ou=x'];
+  const headers = { 'impersonate-group': groups };
+  assert.equal((await send(PODS, { ...tls, headers })).headersDistinct.warning?.length, 2);
+  const session = connect(url, tls).on('error', () => undefined);
+  t.after(() => session.destroy());
+  await buffer(session.request({ ':path': PODS, ...headers }));
+  const upgrade = { ...headers, connection: 'Upgrade', upgrade: 'SPDY/3.1' };
+  const [, socket] = (await once(open(PODS, { ...tls, headers: upgrade }).end(), 'upgrade')) as [
+    unknown,
+    Socket,
+  ];
+  socket.destroy();
+  assert.deepEqual(seen, [groups, groups, groups]);
+});
+
 test('PROXY-2 a watch gets whole events and then 410 Gone, in JSON and in protobuf', async (t) => {
   const forms = [
     ['application/json', Buffer.from('{"type":"ADDED","object":{}}\n')],

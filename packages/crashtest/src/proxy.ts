@@ -87,7 +87,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     const body = await buffer(incoming);
     interceptor.onRequest(request);
     const length = body.length > 0 ? { 'content-length': String(body.length) } : {};
-    const call = open(request.method, request.url(), { ...forwarded(incoming.headers), ...length });
+    const call = open(request.method, request.url(), { ...forwarded(incoming), ...length });
     const send = () =>
       new Promise<IncomingMessage>((resolve, reject) =>
         call.on('response', resolve).on('error', reject).end(body),
@@ -96,7 +96,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
       let [answer, headers]: [Answer | undefined, IncomingHttpHeaders] = [undefined, {}];
       const write = interceptor.onWrite(request, body, async () => {
         const response = await send();
-        headers = forwarded(response.headers);
+        headers = forwarded(response);
         return (answer = { code: response.statusCode ?? 502, body: await buffer(response) });
       });
       writes.add(write);
@@ -106,7 +106,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     }
     outgoing.once('close', () => call.destroy());
     const response = await send();
-    outgoing.writeHead(response.statusCode ?? 502, forwarded(response.headers));
+    outgoing.writeHead(response.statusCode ?? 502, forwarded(response));
     if (request.verb !== 'watch' || response.statusCode !== 200) return pipeline(response, outgoing);
     // HTTP/1.1 would hold the headers back until the first event.
     if ('flushHeaders' in outgoing) (outgoing as { flushHeaders(): void }).flushHeaders();
@@ -139,19 +139,21 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
       return void socket.end('HTTP/1.1 401 Unauthorized\r\ncontent-length: 0\r\n\r\n');
     const { method = 'GET', url = '/', headers } = incoming;
     const answer = ({ statusCode, statusMessage }: IncomingMessage, fields: IncomingHttpHeaders) => {
-      const lines = Object.entries(fields).map(([name, value]) => `${name}: ${String(value)}\r\n`);
+      const lines = Object.entries(fields).flatMap(([name, values = []]) =>
+        [values].flat().map((value) => `${name}: ${value}\r\n`),
+      );
       socket.write(`HTTP/1.1 ${statusCode} ${statusMessage}\r\n${lines.join('')}\r\n`);
     };
     const fail = () => void socket.destroy();
-    open(method, url, { ...forwarded(headers), connection: 'Upgrade', upgrade: headers.upgrade })
+    open(method, url, { ...forwarded(incoming), connection: 'Upgrade', upgrade: headers.upgrade })
       .on('upgrade', (response, far, farHead) => {
-        answer(response, response.headers);
+        answer(response, response.headersDistinct);
         socket.write(farHead);
         far.write(head);
         pipeline(socket, far, socket).catch(fail);
       })
       .on('response', (response) => {
-        answer(response, { ...forwarded(response.headers), connection: 'close' });
+        answer(response, { ...forwarded(response), connection: 'close' });
         pipeline(response, socket).catch(fail);
       })
       .on('error', fail)
@@ -193,8 +195,14 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
   };
 }
 
-function forwarded(headers: IncomingHttpHeaders): IncomingHttpHeaders {
-  return Object.fromEntries(
-    Object.entries(headers).filter(([name]) => !name.startsWith(':') && !NOT_FORWARDED.has(name)),
-  );
+/** Keeps repeated headers apart, because the API server does not split `Impersonate-Group` and others at commas. */
+function forwarded({ rawHeaders }: { readonly rawHeaders: readonly string[] }): IncomingHttpHeaders {
+  const headers = new Map<string, string | string[]>();
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const [name, value] = [rawHeaders[at]?.toLowerCase() ?? '', rawHeaders[at + 1] ?? ''];
+    if (name.startsWith(':') || NOT_FORWARDED.has(name)) continue;
+    const earlier = headers.get(name);
+    headers.set(name, earlier === undefined ? value : [earlier, value].flat());
+  }
+  return Object.fromEntries(headers);
 }

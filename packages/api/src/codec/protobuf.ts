@@ -58,6 +58,11 @@ export function objectOfProtobuf(body: Uint8Array): object | undefined {
   return { kind, apiVersion, ...decodeProtobuf(name, raw) };
 }
 
+/** Decodes only the `metadata` of a body with one object of any kind, including PartialObjectMetadata. Throws DecodeError. */
+export function metadataOfProtobuf(body: Uint8Array): object {
+  return decodeProtobuf('v1.PartialObjectMetadata', readEnvelope(body).raw);
+}
+
 function decodeFields(message: string, bytes: Uint8Array, depth: number): unknown {
   if (depth > NESTING_MAX) throw new DecodeError('proto: exceeded max nesting depth');
   const { byNumber, list: listField } = protobufMessage(message) ?? { byNumber: new Map<number, never>() };

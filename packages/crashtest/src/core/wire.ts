@@ -1,6 +1,6 @@
 /** Reads as much of the Kubernetes API's requests and responses as the faults need, in JSON and in protobuf. */
 import { type ObjectMeta, qualifiedResource } from '@kubelab/api';
-import { objectOfProtobuf } from '@kubelab/api/server';
+import { metadataOfProtobuf, objectOfProtobuf } from '@kubelab/api/server';
 import { attempt } from '@kubelab/component-base';
 import { parseApiPath } from '@kubelab/inspect/api-path';
 
@@ -33,7 +33,7 @@ export function parseRequest(method: string, url: string, userAgent = ''): ApiRe
       ? attempt(() => parseApiPath(plain))
       : { group: '', resource: 'namespaces', namespace: undefined, name: own, subresource: ofNamespace };
   const subresource = parts?.subresource ?? '';
-  const isWatch = path.replace(/\/$/, '') !== plain || !/^(|0|false)$/i.test(query.get('watch') ?? '');
+  const isWatch = path.replace(/\/$/, '') !== plain || isOn(query, 'watch');
   const verbOf = (): ApiRequest['verb'] => {
     if (parts === undefined || /^(proxy|log|exec|attach|portforward)\b/.test(subresource)) return 'other';
     if (method !== 'GET') return query.has('dryRun') ? 'other' : 'write';
@@ -52,6 +52,10 @@ export function parseRequest(method: string, url: string, userAgent = ''): ApiRe
   };
 }
 
+export function isOn(query: URLSearchParams, name: string): boolean {
+  return !/^(|0|false)$/i.test(query.get(name) ?? '');
+}
+
 /** Only such a list may be answered from an old state. A list without a `resourceVersion` must be up to date. */
 export function permitsStaleList({ verb, query }: ApiRequest): boolean {
   return verb === 'list' && query.get('resourceVersion') === '0' && !query.get('continue');
@@ -60,14 +64,22 @@ export function permitsStaleList({ verb, query }: ApiRequest): boolean {
 export interface Body {
   readonly kind?: string;
   readonly metadata?: Partial<ObjectMeta> | null;
+  readonly spec?: Readonly<Record<string, unknown>> | null;
   readonly preconditions?: { readonly resourceVersion?: string } | null;
 }
 
 /** Empty for a body that is neither JSON nor protobuf. */
 export function decodeBody(body: Buffer): Body {
-  return (
-    attempt(() => (body[0] === 0x6b ? objectOfProtobuf(body) : (JSON.parse(body.toString()) as object))) ?? {}
-  );
+  const decode = () =>
+    body[0] === 0x6b
+      ? (objectOfProtobuf(body) ?? metadataOfProtobuf(body))
+      : (JSON.parse(body.toString()) as object);
+  return attempt(decode) ?? {};
+}
+
+/** Whether the body is a Lease that another candidate could take over once it is no longer renewed, like a leader's lock. */
+export function isExpiringLease({ spec }: Body): boolean {
+  return Boolean(spec?.holderIdentity && spec.renewTime && spec.leaseDurationSeconds);
 }
 
 /** The `resourceVersion` that a write requires the object to have. */
