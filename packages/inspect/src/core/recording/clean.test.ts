@@ -174,6 +174,20 @@ suite('cleaning', () => {
     );
   });
 
+  test('REC-1 a value with terminal sequences inside it is removed, and other colours are kept', () => {
+    const cleaner = knowing(VALUE);
+    for (const code of [
+      '\x1b[01;31m\x1b[K',
+      '\x1b(B\x1b[m',
+      '\x9b1m',
+      '\x1b]8;;http://a\x1b\\',
+      '\\u001b[0m',
+    ]) {
+      const line = `\x1b[32mgot\x1b[0m ${VALUE.replace('-', `-${code}`)} here`;
+      assert.equal(cleaner.clean(line), `\x1b[32mgot\x1b[0m ${LEFT_OUT} here`, JSON.stringify(code));
+    }
+  });
+
   test('REC-1 a hex dump of a value is removed with its text column, and other dumps are kept', () => {
     const dumps = [
       // xxd, hexdump -C, hexdump and od -tx1.

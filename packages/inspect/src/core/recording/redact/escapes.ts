@@ -53,6 +53,12 @@ export const ESCAPINGS: readonly Escaping[] = [
   { pattern: /'\\''|'"'"'|''/g, decode: () => "'" },
   // ASCII in UTF-16.
   { pattern: /\0/g, decode: () => '' },
+  // Colours, links and other terminal sequences, which grep and highlighters put in the middle of a word.
+  {
+    // oxlint-disable-next-line no-control-regex
+    pattern: /(?:\x1b\[|\xc2\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|\x1b[ -/]+[0-~]/g,
+    decode: () => '',
+  },
 ];
 
 /** YAML wraps a long value at a space, or anywhere after a backslash. Unlike the escapes above, this spans lines. */
@@ -63,7 +69,8 @@ export const FOLDING: Escaping = {
 };
 
 /** Matches wherever one of the escapings might. */
-export const MAYBE_ESCAPED = /[\\\0]|%[\da-fA-F]{2}|&[#a-z]\w{1,7};|'['"]/;
+// oxlint-disable-next-line no-control-regex
+export const MAYBE_ESCAPED = /[\\\0\x1b]|\xc2\x9b|%[\da-fA-F]{2}|&[#a-z]\w{1,7};|'['"]/;
 
 export function unescaped(bytes: string, { pattern, requires = '', decode }: Escaping): string {
   return bytes.includes(requires) ? bytes.replace(pattern, decode) : bytes;
