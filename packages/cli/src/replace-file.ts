@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { lstatSync } from 'node:fs';
-import { chmod, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
 
 /**
  * Writes a private file at a path that the user has chosen. A regular file is replaced atomically, and links to it are kept.
@@ -12,6 +13,9 @@ export async function replaceFile(
   text: string,
   prepare?: (unfinished: string) => Promise<void>,
 ): Promise<void> {
+  const stream = ownStream(path);
+  if (stream === 'stdout' || stream === 'stderr') return void process[stream].write(text);
+  if (stream !== undefined) return await appendFile(path, text);
   const found = await stat(path).catch(() => undefined);
   if (found?.isBlockDevice() === true) throw new Error(`${path} is a block device, not a file`);
   if (found?.isFile() !== true && isTaken(path)) return await writeFile(path, text, { mode: 0o600 });
@@ -29,6 +33,14 @@ export async function replaceFile(
   } finally {
     await rm(unfinished, { force: true });
   }
+}
+
+/** Which of this process's open files a path such as `/dev/stdout` names. Even if it is redirected to a file, that must not be replaced. */
+export function ownStream(path: string): 'stdout' | 'stderr' | 'other' | undefined {
+  const name = /^\/(?:dev|dev\/fd|proc\/self\/fd)\/(stdout|stderr|stdin|\d+)$/.exec(resolve(path))?.[1];
+  if (name === 'stdout' || name === '1') return 'stdout';
+  if (name === 'stderr' || name === '2') return 'stderr';
+  return name === undefined ? undefined : 'other';
 }
 
 /** Unlike `existsSync`, this is also true for a link whose target is missing. */

@@ -7,6 +7,7 @@ import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
 import { describeDriver, describeLab, membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
+import { withArchiveFile } from '../archive-file.ts';
 import {
   type BackupHeader,
   readHeader,
@@ -33,29 +34,33 @@ export const restore = defineCommand({
   async run({ flags, words: [file = ''] }) {
     if (!existsSync(file))
       throw new UsageError(`file not found: ${file}`, await hintForSave(flags.name, file));
-    const header = await readHeader(file);
-    const report = terminalReporter();
-    const folder = new LabFolder(flags.name === COMMON.name.default ? header.plan.name : flags.name);
-    await using _lock = await takeCreationLock(folder, tell);
-    if (existsSync(folder.path)) throw nameTaken(folder);
-    await requireDriver(header.plan.driver, { mayInstall: false, report });
-    await requireProxyMode(header.plan, { mayInstall: false, report });
-    const home = dirname(folder.path);
-    await mkdir(home, { recursive: true });
-    // Unpack on the same file system, so that folders can be renamed into place. The leading dot avoids a clash with a lab's name.
-    await using scratch = await mkdtempDisposable(join(home, '.restore-'));
-    await unpackBackup(file, scratch.path);
-    const lab = await makeLab(folder, header, scratch.path);
-    if (header.plan.insecurePort !== undefined)
-      tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
-    const [images] = membersOf(lab.plan, 'images');
-    for (const port of describeLab(lab.plan).hasContainers ? (images?.formerRegistryPorts ?? []) : [])
-      tell(
-        `the registry is now at localhost:${images?.published.registry}; nodes can also reach it as localhost:${port}`,
-      );
-    await printStarted(await bringUp(lab, report));
+    await withArchiveFile(file, (path) => restoreLab(path, flags.name));
   },
 });
+
+async function restoreLab(file: string, name: string): Promise<void> {
+  const header = await readHeader(file);
+  const report = terminalReporter();
+  const folder = new LabFolder(name === COMMON.name.default ? header.plan.name : name);
+  await using _lock = await takeCreationLock(folder, tell);
+  if (existsSync(folder.path)) throw nameTaken(folder);
+  await requireDriver(header.plan.driver, { mayInstall: false, report });
+  await requireProxyMode(header.plan, { mayInstall: false, report });
+  const home = dirname(folder.path);
+  await mkdir(home, { recursive: true });
+  // Unpack on the same file system, so that folders can be renamed into place. The leading dot avoids a clash with a lab's name.
+  await using scratch = await mkdtempDisposable(join(home, '.restore-'));
+  await unpackBackup(file, scratch.path);
+  const lab = await makeLab(folder, header, scratch.path);
+  if (header.plan.insecurePort !== undefined)
+    tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
+  const [images] = membersOf(lab.plan, 'images');
+  for (const port of describeLab(lab.plan).hasContainers ? (images?.formerRegistryPorts ?? []) : [])
+    tell(
+      `the registry is now at localhost:${images?.published.registry}; nodes can also reach it as localhost:${port}`,
+    );
+  await printStarted(await bringUp(lab, report));
+}
 
 async function hintForSave(labName: string, name: string): Promise<string | undefined> {
   const lab = await openLab(labName).catch(() => undefined);

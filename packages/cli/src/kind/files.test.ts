@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, suite, test } from 'node:test';
@@ -12,6 +12,7 @@ import { SILENT } from '../operations/reporter.ts';
 import { clusterNames, deleteCluster, nodeNames } from './clusters.ts';
 import { install } from './install.ts';
 import { addKindContext, kindKubeconfig, kubeconfigTarget, removeKindContext } from './kubeconfig.ts';
+import { loadDockerImages } from './load.ts';
 
 const THEIRS = 'current-context: work\ncontexts:\n- name: work\n  context: {cluster: work}\n';
 let home = '';
@@ -19,14 +20,14 @@ const at = (name: string) => join(home, name);
 const read = async (name: string) => parse(await readFile(at(name), 'utf8')) as Kubeconfig;
 
 /** The files of a lab that is not running. */
-async function writeLab(name: string, kindCluster?: string): Promise<DriverLab> {
+async function writeLab(name: string, kindCluster?: string, driver = 'hollow'): Promise<DriverLab> {
   const folder = new LabFolder(name);
   const balancer = { name: 'lb-1', kind: 'lb', index: 1, ports: { rest: 6443 }, published: {} };
   const node = { ...balancer, name: 'node-1', kind: 'node' };
   const plan = {
     name,
     kindCluster,
-    driver: 'hollow',
+    driver,
     members: [balancer, node] as LabPlan['members'],
   } as LabPlan;
   await folder.create({ version: 1, plan, down: [] });
@@ -54,6 +55,19 @@ test('KIND-1: a lab that kind did not create is neither listed nor deleted', asy
   assert.ok(await folder.isLab());
 });
 
+test("load asks the cluster's own engine for an image", async (t) => {
+  const { folder } = await writeLab('kind-dev', 'dev', 'docker');
+  await mkdir(folder.data(''), { recursive: true });
+  await writeFile(folder.data('engine-endpoint'), 'unix:///rootless.sock');
+  await writeFile(at('docker'), '#!/bin/sh\ntest "$DOCKER_HOST" = unix:///rootless.sock', { mode: 0o755 });
+  const { PATH } = process.env;
+  process.env.PATH = home;
+  t.after(() => Object.assign(process.env, { PATH }));
+  // The nodes are checked after the images.
+  await assert.rejects(loadDockerImages('dev', ['web:1'], ['other'], SILENT), /unknown node/);
+  await assert.rejects(loadDockerImages('none', ['web:1'], [], SILENT), /no nodes found/);
+});
+
 suite("a cluster in the user's kubeconfig", () => {
   test('it is added to --kubeconfig, or else the first existing file in $KUBECONFIG, or else the last', async () => {
     assert.equal(kubeconfigTarget(undefined), at('.kube/config'));
@@ -76,6 +90,7 @@ suite("a cluster in the user's kubeconfig", () => {
     await removeKindContext('dev', lab.folder);
     assert.deepEqual(await read('a'), { ...parse(THEIRS), 'current-context': '', clusters: [], users: [] });
     assert.deepEqual((await read('b')).contexts, []);
+    assert.deepEqual(await readdir(home), ['a', 'b', 'labs']);
   });
 
   test('the entries of a real kind cluster with the same name are kept', async () => {

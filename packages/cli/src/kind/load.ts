@@ -1,5 +1,6 @@
 /** `kind load`, translated to the `load` operation. As in kind, all arguments are checked before anything is loaded. */
 import { existsSync } from 'node:fs';
+import type { OpenLab } from '@kubelab/lab';
 import { membersOf } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { type ImageSource, loadImages } from '../operations/load.ts';
@@ -13,11 +14,13 @@ export async function loadDockerImages(
   report: Reporter,
 ): Promise<void> {
   if (images.length === 0) throw new Error('a list of image names is required');
+  // Opening the cluster points `docker` at its engine.
+  const lab = await findCluster(cluster);
   for (const image of images)
     if ((await tryRun(['docker', 'image', 'inspect', '--format', '{{.Id}}', '--', image])) === undefined)
       throw new Error(`image: "${image}" not present locally`);
   const sources = [...new Set(images)].map((image) => ({ image }));
-  await load(cluster, sources, nodes ?? [], report);
+  await load(requireFound(lab, cluster), sources, nodes ?? [], report);
 }
 
 export async function loadArchives(
@@ -30,17 +33,20 @@ export async function loadArchives(
   const missing = files.find((file) => !existsSync(file));
   if (missing !== undefined) throw new Error(`stat ${missing}: no such file or directory`);
   const sources = files.map((file) => ({ file }));
-  await load(cluster, sources, nodes ?? [], report);
+  await load(requireFound(await findCluster(cluster), cluster), sources, nodes ?? [], report);
+}
+
+function requireFound(lab: OpenLab | undefined, cluster: string): OpenLab {
+  if (lab === undefined) throw new Error(`no nodes found for cluster "${cluster}"`);
+  return lab;
 }
 
 async function load(
-  cluster: string,
+  lab: OpenLab,
   sources: readonly ImageSource[],
   wanted: readonly string[],
   report: Reporter,
 ): Promise<void> {
-  const lab = await findCluster(cluster);
-  if (lab === undefined) throw new Error(`no nodes found for cluster "${cluster}"`);
   const all = membersOf(lab.plan, 'node');
   const unknown = wanted.find((name) => !all.some((node) => node.name === name));
   if (unknown !== undefined) throw new Error(`unknown node: "${unknown}"`);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { lstat, mkdtemp, readdir, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises';
+import { spawnSync } from 'node:child_process';
+import { lstat, mkdtemp, open, readdir, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, suite, test } from 'node:test';
@@ -112,6 +113,40 @@ suite("the user's kubeconfig file", () => {
     assert.ok((await lstat(path)).isSymbolicLink());
     assert.equal(await readFile(`${path}.before-kubelab`, 'utf8'), THEIRS);
     assert.deepEqual(await readdir(folder), ['config', 'config.before-kubelab', 'own', 'real']);
+  });
+
+  test("is not backed up once it holds a lab's key", async () => {
+    await merge();
+    await merge('b');
+    await removeFromKubeconfig(plan);
+    assert.deepEqual(await readdir(folder), ['config', 'own']);
+  });
+
+  /** Calls `changeKubeconfig` with these arguments in another process. */
+  const changeElsewhere = (words: string, stdout: number | 'pipe' = 'pipe') => {
+    const script = `import { changeKubeconfig } from '${import.meta.resolve('./merge-kubeconfig.ts')}'; await changeKubeconfig(${words});`;
+    return spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+      stdio: ['ignore', stdout, 'inherit'],
+    });
+  };
+
+  test('is unlocked when a signal ends the process', async () => {
+    await writeFile(path, THEIRS);
+    const { signal } = changeElsewhere(
+      `process.env.KUBECONFIG, (text) => process.kill(process.pid, 'SIGTERM') && text`,
+    );
+    assert.equal(signal, 'SIGTERM');
+    assert.ok(!(await readdir(folder)).includes('config.lock'));
+  });
+
+  test('is printed if the target is stdout, even if that is redirected to a file', async () => {
+    const words = `'/dev/fd/1', (text) => text + 'new'`;
+    assert.equal(String(changeElsewhere(words).stdout), 'new');
+    await writeFile(path, 'old ');
+    await using log = await open(path, 'a');
+    changeElsewhere(words, log.fd);
+    await log.write(' later');
+    assert.equal(await readFile(path, 'utf8'), 'old new later');
   });
 
   test("gets the lab's renewed credentials, unless its entry has another identity", async () => {

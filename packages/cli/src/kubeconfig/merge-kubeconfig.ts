@@ -1,16 +1,19 @@
-import { constants, existsSync } from 'node:fs';
-import { access, chmod, chown, copyFile, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { constants, existsSync, rmSync } from 'node:fs';
+import { access, chmod, chown, copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readText } from '@kubelab/component-base/text';
 import { type DriverLab, labHome } from '@kubelab/lab';
 import { type LabPlan, machineName } from '@kubelab/lab/plan';
-import { replaceFile } from '../replace-file.ts';
+import { ownStream, replaceFile } from '../replace-file.ts';
 import type { Kubeconfig } from './kubeconfig-text.ts';
 
 const LOCK_TRIES = 40;
 const LOCK_POLL_MS = 50;
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** Matches the name of a lab's entry, and of the extension that marks a kind cluster. */
+const OWN_ENTRY = /name"?: *"?kubelab[-.]/;
 
 /** Adds the lab's context to the user's kubeconfig, makes it the current one and returns its name. Other contexts are kept. */
 export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<string> {
@@ -18,7 +21,7 @@ export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<
   const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
   const { addContext } = await import('./kubeconfig-text.ts');
   await mkdir(dirname(path), { recursive: true });
-  await changeKubeconfig(path, (text) => addContext(text, path, own, name));
+  await changeKubeconfig(path, (text) => addContext(text, path, own, name), { keepsOriginal: true });
   return name;
 }
 
@@ -44,7 +47,7 @@ export async function removeFromKubeconfig(plan: LabPlan): Promise<void> {
 /** Empty for a file that cannot be read, and for a device or pipe, where reading could block. No context is stored in those. */
 export async function savedText(path: string): Promise<string> {
   return stat(path)
-    .then((found) => (found.isFile() ? readText(path) : ''))
+    .then((found) => (found.isFile() && ownStream(path) === undefined ? readText(path) : ''))
     .catch(() => '');
 }
 
@@ -70,42 +73,64 @@ export function isOfLab(path: string): boolean {
 export async function changeKubeconfig(
   path: string,
   change: (text: string) => string | undefined,
+  { keepsOriginal = false } = {},
 ): Promise<void> {
   // A device or pipe has no content to merge with, to lock or to back up.
-  if (existsSync(path) && !(await stat(path)).isFile()) return await replaceFile(path, change('') ?? '');
-  const unlock = await lock(path);
-  try {
-    await rewrite(path, change);
-  } finally {
-    await unlock();
-  }
+  if (ownStream(path) !== undefined || (existsSync(path) && !(await stat(path)).isFile()))
+    return await replaceFile(path, change('') ?? '');
+  using _lock = await lock(path);
+  await rewrite(path, change, keepsOriginal);
 }
 
-/** Before the first change, a backup copy is saved next to the file. */
-async function rewrite(path: string, change: (text: string) => string | undefined): Promise<void> {
+/** The copy of the original is only made while the file has no lab's key, which would outlive the lab there. */
+async function rewrite(
+  path: string,
+  change: (text: string) => string | undefined,
+  keepsOriginal: boolean,
+): Promise<void> {
   const isThere = existsSync(path);
-  const after = change(isThere ? await readText(path) : '');
+  const before = isThere ? await readText(path) : '';
+  const after = change(before);
   if (after === undefined) return;
   // This also writes through a link whose file is not there yet.
   if (!isThere) return await writeFile(path, after, { mode: 0o600 });
   await access(path, constants.W_OK);
-  if (!existsSync(`${path}.before-kubelab`)) await copyFile(path, `${path}.before-kubelab`);
+  if (keepsOriginal && !OWN_ENTRY.test(before) && !existsSync(`${path}.before-kubelab`))
+    await copyFile(path, `${path}.before-kubelab`);
   await replaceFile(path, after, (unfinished) => copyOwner(path, unfinished));
 }
 
 /** Takes the lock that kubectl takes, so that neither undoes a change of the other. */
-async function lock(path: string): Promise<() => Promise<void>> {
+async function lock(path: string): Promise<Disposable> {
   const file = `${path}.lock`;
   for (let tries = 0; tries < LOCK_TRIES; tries++) {
     try {
       await writeFile(file, '', { flag: 'wx' });
-      return () => rm(file, { force: true });
+      return removedAtEnd(file);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }
     await delay(LOCK_POLL_MS);
   }
   throw new Error(`${path} is locked: remove ${file} if no kubectl is writing it`);
+}
+
+/** Removes the file on disposal, or earlier if the process exits or a signal ends it. A lock that is left behind blocks kubectl too. */
+function removedAtEnd(file: string): Disposable {
+  const remove = () => {
+    for (const signal of SIGNALS) process.off(signal, onSignal);
+    process.off('exit', remove);
+    rmSync(file, { force: true });
+  };
+  const onSignal = (signal: NodeJS.Signals) => {
+    // A command that handles the signal itself decides when to exit.
+    if (process.listenerCount(signal) > 1) return;
+    remove();
+    process.kill(process.pid, signal);
+  };
+  for (const signal of SIGNALS) process.prependListener(signal, onSignal);
+  process.on('exit', remove);
+  return { [Symbol.dispose]: remove };
 }
 
 /** Preserves the file's owner, even under sudo. Other users get no access, because the file contains keys. */

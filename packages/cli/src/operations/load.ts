@@ -11,6 +11,7 @@ import { flushLab } from '@kubelab/lab/folder';
 import { ImageStore, readArchive, withTag } from '@kubelab/lab/images';
 import { describeLab, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
+import { withArchiveFile } from '../archive-file.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { Reporter } from './reporter.ts';
 
@@ -28,7 +29,17 @@ export interface LoadOptions {
 }
 
 /** Loads the images and returns their names. */
-export async function loadImages(
+export function loadImages(
+  lab: OpenLab,
+  source: ImageSource,
+  options: LoadOptions,
+  report: Reporter,
+): Promise<string[]> {
+  if ('image' in source) return load(lab, source, options, report);
+  return withArchiveFile(source.file, (file) => load(lab, { file }, options, report));
+}
+
+async function load(
   lab: OpenLab,
   source: ImageSource,
   { name, nodes }: LoadOptions,

@@ -1,0 +1,38 @@
+import { createReadStream, createWriteStream } from 'node:fs';
+import { mkdtempDisposable, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { UsageError } from '@kubelab/component-base';
+import { freeBytes } from '@kubelab/lab/images';
+
+/** A copy may fill this share of the free disk space. The rest is needed to unpack it. */
+const DISK_SHARE_MAX = 0.5;
+
+/** Calls `use` with a path that can be read more than once. A pipe, such as `<(docker save web:1)`, is copied to a temporary file first. */
+export async function withArchiveFile<T>(path: string, use: (file: string) => Promise<T>): Promise<T> {
+  const found = await stat(path);
+  if (found.isFile() || found.isDirectory()) return use(path);
+  if (!found.isFIFO() && !found.isSocket())
+    throw new UsageError(
+      `${path} is a device, not an archive`,
+      'name a file, or send the archive through a pipe',
+    );
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-pipe-'));
+  const copy = join(scratch.path, 'archive');
+  let bytesLeft = DISK_SHARE_MAX * (await freeBytes(scratch.path));
+  async function* limited(parts: AsyncIterable<Buffer>) {
+    for await (const part of parts) {
+      bytesLeft -= part.length;
+      if (bytesLeft < 0) throw new Error(`${path} is too large for the free space in ${tmpdir()}`);
+      yield part;
+    }
+  }
+  // /dev/stdin cannot be opened if the caller passes a socket.
+  const source = path === '/dev/stdin' ? process.stdin : createReadStream(path);
+  await pipeline(limited(source), createWriteStream(copy));
+  return await use(copy).catch((error: unknown) => {
+    if (error instanceof Error) error.message = error.message.replaceAll(copy, path);
+    throw error;
+  });
+}
