@@ -151,6 +151,16 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     () => checkWhy(lab),
   );
 
+  labTest('cp copies hidden and oddly named files to a node, and shell runs in its folder', {}, async () => {
+    const names = ['.env', '-n', 'a b'];
+    for (const name of names) {
+      await writeFile(join(lab.home, name), name);
+      await lab.ok(['cp', join(lab.home, name), 'node-1:/copies/']);
+    }
+    const files = names.map((name) => `copies/${name}`);
+    assert.equal(await lab.ok(['shell', 'node-1', '--', 'cat', ...files]), names.join(''));
+  });
+
   async function runEverydayCommands(versions: readonly (readonly [string, string])[]): Promise<void> {
     const [session] = sessionsOf('every-day.txt');
     assert.ok(session !== undefined);

@@ -38,7 +38,7 @@ export const cp = defineCommand({
     if (source.member === undefined && !existsSync(source.path))
       throw new UsageError(`file not found: ${source.path}`);
     // Copies as `cp` does: into an existing folder, otherwise under the new name.
-    const read = ['sh', '-c', 'cd "$(dirname "$1")" && tar -cf - "$(basename "$1")"', 'sh', source.path];
+    const read = ['sh', '-c', READ, 'sh', source.path];
     const write = ['sh', '-c', WRITE, 'sh', target.path];
     const words = [await commandOf(lab, source.member, read), await commandOf(lab, target.member, write)];
     const quoted = words.map((list) => list.map(shellQuote).join(' '));
@@ -47,11 +47,17 @@ export const cp = defineCommand({
   },
 });
 
-/** Unpacks into a temporary folder first, because a tar keeps the file's original name. */
+const READ = 'tar -C "$(dirname -- "$1")" -cf - "./$(basename -- "$1")"';
+
+/** Unpacks into a temporary folder first, because a tar keeps the file's original name. The three patterns also match hidden names. */
 const WRITE = `
-case "$1" in */) mkdir -p "$1" ;; *) mkdir -p "$(dirname "$1")" ;; esac
-scratch=$(mktemp -d) && tar -C "$scratch" --no-same-owner -xf - && test -n "$(ls -A "$scratch")" || exit 1
-mv -f "$scratch"/* "$1" && rmdir "$scratch"`;
+target=$1; shift
+case "$target" in */) mkdir -p -- "$target" ;; *) mkdir -p -- "$(dirname -- "$target")" ;; esac
+scratch=$(mktemp -d) && trap 'rm -rf "$scratch"' EXIT && tar -C "$scratch" --no-same-owner -xf - || exit 1
+for entry in "$scratch"/* "$scratch"/.[!.]* "$scratch"/..?*; do
+  if [ -e "$entry" ] || [ -L "$entry" ]; then set -- "$@" "$entry"; fi
+done
+[ $# -gt 0 ] && mv -f -- "$@" "$target"`;
 
 interface Place {
   readonly member: string | undefined;

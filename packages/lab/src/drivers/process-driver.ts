@@ -134,7 +134,7 @@ export abstract class ProcessDriver implements Driver {
 
   /** Members are processes of this machine, so commands run in the folder with their data. Only nodes in namespaces differ. */
   shellCommand(lab: DriverLab, { name }: MemberPlan, args: readonly string[]): Promise<readonly string[]> {
-    return Promise.resolve(['env', '--chdir', lab.folder.data(name), ...args]);
+    return Promise.resolve(['sh', '-c', 'cd "$0" && exec env "$@"', lab.folder.data(name), ...args]);
   }
 
   async lastLines(lab: DriverLab, { name }: MemberPlan): Promise<readonly string[]> {
