@@ -71,12 +71,18 @@ function ownApplicationRows(plan: LabPlan): [string, string][] {
 }
 
 /** Instructions for installing a CNI plugin. */
-function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
+export function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
+  // Calico does not read the nodes' pod CIDRs.
+  const pools = plan.clusterCidr
+    .split(',')
+    .map((cidr) => `CALICO_IPV${cidr.includes(':') ? 6 : 4}POOL_CIDR=${cidr}`);
   return [
     `No CNI plugin is installed on ${listNames(waiting)}. Until one is, nodes are NotReady and pods stay Pending.`,
     `Install a plugin such as Flannel or Calico for the pod network ${plan.clusterCidr} (docs/networking.md):`,
     '',
     `  ${kubectl} apply -f <the plugin's manifest>`,
     `  ${kubectl} wait --for=condition=Ready nodes --all --timeout=5m`,
+    '',
+    `For Calico, set ${pools.join(' and ')} in its manifest.`,
   ];
 }
