@@ -21,10 +21,10 @@ const tell = (line: string) => process.stdout.write(`${line}\n`);
 try {
   // These failures are not fatal, because the Docker build compiles whatever is missing.
   for (const failure of await compile()) process.stderr.write(`${failure}\n`);
-  const registry = await writeMachineSettings();
+  const npmUrls = await writeMachineSettings();
   const base = await chooseBase();
   tell(`building ${image} on ${base}; the first time this takes a few minutes`);
-  const isBuilt = await buildImage(ROOT, { dockerfile: 'images/Dockerfile', image, base, registry });
+  const isBuilt = await buildImage(ROOT, { dockerfile: 'images/Dockerfile', image, base, npmUrls });
   if (isBuilt) {
     tell(`${image} built on ${base}`);
     await removeSuperseded(base);

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { isLoopbackUrl, proxiesOf, proxyVariables } from '../packages/lab/src/core/proxies.ts';
+import { isLoopbackUrl, proxiesOf, proxyVariables, seenFromVm } from '../packages/lab/src/core/proxies.ts';
 import { engineKind } from '../packages/lab/src/drivers/docker/probe.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 
@@ -7,20 +7,21 @@ export interface ImageBuild {
   readonly dockerfile: string;
   readonly image: string;
   readonly base: string;
-  /** The URL of npm's registry, if the build needs one. */
-  readonly registry?: string | undefined;
+  /** The URLs of npm's registries and proxies, if the build needs them. */
+  readonly npmUrls?: readonly string[];
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Runs `docker build` in a folder, and returns whether it succeeded. Its output is printed only if it fails. */
 export async function buildImage(context: string, build: ImageBuild): Promise<boolean> {
+  const { isPodman, isInVm } = await engineKind();
   // BuildKit needs a plugin that may be missing, and podman does not have it. The classic builder is always available.
   const hasBuildKit =
     process.env['DOCKER_BUILDKIT'] !== '0' &&
     (await tryRun(['docker', 'buildx', 'version'])) !== undefined &&
-    !(await engineKind()).isPodman;
-  const { words, env } = buildCommand(build, hasBuildKit, process.env);
+    !isPodman;
+  const { words, env } = buildCommand(build, hasBuildKit, process.env, isInVm);
   return new Promise((done, reject) => {
     const child = spawn('docker', words, { cwd: context, env: { ...process.env, ...env } });
     let output = '';
@@ -36,17 +37,18 @@ export async function buildImage(context: string, build: ImageBuild): Promise<bo
 
 /** Proxies are passed in environment variables, because their passwords would be visible on the command line. Pure. */
 export function buildCommand(
-  { dockerfile, image, base, registry }: ImageBuild,
+  { dockerfile, image, base, npmUrls = [] }: ImageBuild,
   hasBuildKit: boolean,
   shell: Environment,
+  isInVm = false,
 ): { readonly words: string[]; readonly env: Record<string, string> } {
   const proxies = proxiesOf(shell);
   // apt only reads the lowercase variables.
-  const variables = Object.entries(proxyVariables(proxies)).flatMap(([name, value]) => [
-    [name, value] as const,
-    [name.toLowerCase(), value] as const,
-  ]);
-  const needsMachine = [proxies.httpProxy, proxies.httpsProxy, registry].some(isLoopbackUrl);
+  const variables = Object.entries(proxyVariables(proxies)).flatMap(([name, value]) =>
+    [name, name.toLowerCase()].map((each) => [each, isInVm ? seenFromVm(value) : value] as const),
+  );
+  // The host network of an engine in a virtual machine is that machine's.
+  const needsMachine = !isInVm && [proxies.httpProxy, proxies.httpsProxy, ...npmUrls].some(isLoopbackUrl);
   const words = [
     'build',
     '--file',

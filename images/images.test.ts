@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
+import { seenFromVm } from '../packages/lab/src/core/proxies.ts';
 import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
 import { type BaseSources, baseImage } from './base.ts';
 import { buildCommand } from './docker-build.ts';
@@ -59,10 +60,31 @@ suite("the machine's settings in the build", () => {
 
   test('uses the host network if a proxy or mirror is on loopback', () => {
     const isOnMachine = (registry: string, shell = {}) =>
-      buildCommand({ ...build, registry }, false, shell).words.includes('host');
+      buildCommand({ ...build, npmUrls: [registry] }, false, shell).words.includes('host');
     assert.equal(isOnMachine('https://npm.example/'), false);
     assert.equal(isOnMachine('http://localhost:4873/'), true);
     assert.equal(isOnMachine('https://npm.example/', { https_proxy: '127.0.0.1:3128' }), true);
+  });
+
+  test('reaches a proxy or mirror on loopback by name if the engine is in a virtual machine', () => {
+    const shell = {
+      HTTP_PROXY: 'http://localhost:pw@127.0.0.1:3128',
+      https_proxy: '[::1]:3128',
+      NO_PROXY: 'a,localhost',
+    };
+    const { words, env } = buildCommand(build, true, shell, true);
+    assert.ok(!words.includes('--network'));
+    assert.deepEqual(
+      [env.http_proxy, env.HTTPS_PROXY, env.no_proxy],
+      [
+        'http://localhost:pw@host.docker.internal:3128',
+        'host.docker.internal:3128',
+        'a,host.docker.internal',
+      ],
+    );
+    const npmrc = (host: string) =>
+      `registry=http://${host}:4873/\n//${host}:4873/:_authToken=x\nproxy=http://localhost.example\n`;
+    assert.equal(seenFromVm(npmrc('localhost')), npmrc('host.docker.internal'));
   });
 
   test("passes npm's registries and their credentials, but no other credentials or settings", () => {
@@ -72,6 +94,15 @@ suite("the machine's settings in the build", () => {
       npmrcForBuild(config, [file.join('\r\n')], { TOKEN: 'secret' }),
       'registry=https://npm.example/all/\nnoproxy=a,b\n//npm.example/all/:_authToken=secret\n',
     );
+  });
+});
+
+suite('on macOS', () => {
+  test("kubectl's sessions give sed -i a suffix, which BSD sed requires", () => {
+    const { stdout, status } = spawnSync('grep', ['-rn', 'sed -i ', join(ROOT, 'tests/kubectl')], {
+      encoding: 'utf8',
+    });
+    assert.deepEqual([stdout, status], ['', 1]);
   });
 });
 

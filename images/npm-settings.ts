@@ -1,13 +1,14 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { seenFromVm } from '../packages/lab/src/core/proxies.ts';
+import { engineKind } from '../packages/lab/src/drivers/docker/probe.ts';
 import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 
 /** What npm needs inside the image's build in order to reach the same registry as on this machine. */
 export interface NpmSettings {
   readonly npmrc: string;
-  readonly registry: string | undefined;
   /** The certificate authorities of the settings `ca` and `cafile`, in PEM format. */
   readonly authorities: string;
 }
@@ -26,7 +27,6 @@ export async function readNpmSettings(): Promise<NpmSettings> {
   const project = await readFile('.npmrc', 'utf8').catch(() => '');
   return {
     npmrc: npmrcForBuild(config, [...files, project], process.env),
-    registry: typeof config['registry'] === 'string' ? config['registry'] : undefined,
     authorities: [await textOf('cafile'), config['ca']]
       .flat()
       .filter((text) => typeof text === 'string')
@@ -52,12 +52,13 @@ export function npmrcForBuild(
   return `${[...settings, ...logins].join('\n')}\n`;
 }
 
-/** Writes npm's settings and the private CAs into the checkout, where Compose also finds them. Returns the npm registry's URL. */
-export async function writeMachineSettings(): Promise<string | undefined> {
+/** Writes npm's settings and the private CAs into the checkout, where Compose also finds them. Returns the URLs that npm uses. */
+export async function writeMachineSettings(): Promise<string[]> {
   const folder = join(import.meta.dirname, '../.cache/machine');
-  const { npmrc, registry, authorities } = await readNpmSettings();
+  const { npmrc, authorities } = await readNpmSettings();
+  const { isInVm } = await engineKind();
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  await writeFile(join(folder, 'npmrc'), npmrc, { mode: 0o600 });
+  await writeFile(join(folder, 'npmrc'), isInVm ? seenFromVm(npmrc) : npmrc, { mode: 0o600 });
   await writeFile(join(folder, 'authorities.pem'), privateAuthorities(authorities).join(''));
-  return registry;
+  return npmrc.match(/(?<=^\S*(?:registry|proxy)=)https?:\S+/gm) ?? [];
 }

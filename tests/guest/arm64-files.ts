@@ -93,7 +93,7 @@ async function buildArm64Image(): Promise<void> {
   const node = join(await arm64Dependencies(), 'local/bin/node');
   // The dashboard and the bundles are the same for every architecture, so they need not be built under emulation.
   assert.deepEqual(await compile(), []);
-  const registry = await writeMachineSettings();
+  const npmUrls = await writeMachineSettings();
   await withArm64Programs(async () => {
     const base = await cached('arm64-base', { node: process.version }, async (folder) => {
       await writeDebianBase(join(folder, 'root.tar'), folder, { architecture: 'arm64', node });
@@ -104,7 +104,7 @@ async function buildArm64Image(): Promise<void> {
       );
     });
     await build(base, { dockerfile: 'Dockerfile', image: BASE, base: 'scratch' });
-    await build(ROOT, { dockerfile: 'images/Dockerfile', image: IMAGE, base: BASE, registry });
+    await build(ROOT, { dockerfile: 'images/Dockerfile', image: IMAGE, base: BASE, npmUrls });
   });
 }
 

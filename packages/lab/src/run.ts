@@ -19,11 +19,26 @@ export class CommandError extends Error {
   }
 }
 
+let shieldCount = 0;
+
+/**
+ * Until the result is disposed, programs start in their own process group, which Ctrl+C does not reach. A command that cleans up after an
+ * interrupt needs this: the engine still creates the container of an interrupted `docker run`, and the cleanup would miss it.
+ */
+export function shieldChildren(): Disposable {
+  shieldCount++;
+  return { [Symbol.dispose]: () => void shieldCount-- };
+}
+
+export function areChildrenShielded(): boolean {
+  return shieldCount > 0;
+}
+
 /** Runs a program to its end and returns its stdout as text. Throws `CommandError` when it fails or exceeds the timeout. */
 export function run(words: readonly string[], input?: string, timeoutMs?: number): Promise<string> {
   const [command = '', ...args] = words;
   return new Promise((resolve, reject) => {
-    const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'pipe'] });
+    const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'pipe'], detached: areChildrenShielded() });
     let isTimeout = false;
     const expire = () => {
       isTimeout = true;

@@ -6,7 +6,8 @@ import { errorMessage, UsageError } from '@kubelab/component-base';
 import { bundleMembers, findProgram } from '@kubelab/lab/processes';
 import { kubelabCommand } from '@kubelab/lab/self';
 import { shellQuote } from '../core/shell-quote.ts';
-import { keptKubectl, userCache } from '../kubectl/provide.ts';
+import { keptKubectl } from '../kubectl/provide.ts';
+import { userCache } from '../user-folders.ts';
 import { defineCommand, toggle } from './command.ts';
 
 const NODES_MAX = 100;

@@ -39,13 +39,14 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     test.budgetMs === undefined
       ? new AbortController().signal
       : AbortSignal.timeout(Math.ceil(test.budgetMs));
+  signal.addEventListener('abort', () => warn('Cleaning up'));
   await using lab = await ScratchLab.open(test.labName);
   const sandbox = await createSandbox(lab.folder, lab.env);
   const sizes = config === undefined ? { nodes: 1, etcd: 1, apiservers: 1 } : {};
   const openSession = (isUpstream: boolean) => {
     warn(isUpstream ? 'Starting real Kubernetes, which is recreated for each run' : 'Starting a light lab');
     const own = isUpstream ? { ...upstream, ...sizes, timings: 'light' } : { light: true };
-    const cluster = lab.cluster({ driver, config, ...own }, !isUpstream);
+    const cluster = lab.cluster({ driver, config, ...own }, !isUpstream, signal);
     return new Session({ subject, cluster, sandbox, settleMs, timeoutMs, signal });
   };
 

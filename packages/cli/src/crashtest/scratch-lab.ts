@@ -1,12 +1,11 @@
 /** The temporary lab of a crash test. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { Cluster } from '@kubelab/crashtest';
 import { LabFolder, openLab } from '@kubelab/lab';
+import { shieldChildren } from '@kubelab/lab/processes';
 import { downLab } from '../operations/down.ts';
 import { recordLab } from '../operations/record.ts';
 import { type Reporter, SILENT } from '../operations/reporter.ts';
@@ -15,6 +14,7 @@ import { upLab } from '../operations/up.ts';
 import { THIS_COMMAND } from '../this-command.ts';
 import type { UpFlags } from '../up/flags.ts';
 import { readConfigFile } from '../up/request.ts';
+import { temporaryLabFolder } from '../user-folders.ts';
 
 const SAVE = 'after-setup';
 /** Removes the lab and its folder when stdin closes, which also happens if this process is killed. */
@@ -26,12 +26,13 @@ export class ScratchLab implements AsyncDisposable {
   readonly env: NodeJS.ProcessEnv;
   readonly #name: string;
   readonly #remover;
+  readonly #shield = shieldChildren();
   #exists = false;
 
   static async open(name: string): Promise<ScratchLab> {
     // The name is validated before there is anything to remove.
     const { name: valid } = new LabFolder(name);
-    return new ScratchLab(valid, await mkdtemp(join(tmpdir(), 'kubelab-crashtest-')));
+    return new ScratchLab(valid, await temporaryLabFolder('kubelab-crashtest-'));
   }
 
   private constructor(name: string, folder: string) {
@@ -44,11 +45,11 @@ export class ScratchLab implements AsyncDisposable {
     this.#remover = spawn('/bin/sh', words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
   }
 
-  /** The lab that `up` creates with these settings. Without `canReset` it is recreated for each run. */
-  cluster(settings: UpFlags, canReset: boolean): Cluster {
+  /** The lab that `up` creates with these settings. Without `canReset` it is recreated for each run. `signal` ends its start early. */
+  cluster(settings: UpFlags, canReset: boolean, signal: AbortSignal): Cluster {
     const name = this.#name;
     const up = async (report: Reporter) =>
-      upLab({ name, settings, config: await readConfigFile(settings.config) }, report);
+      upLab({ name, settings, config: await readConfigFile(settings.config) }, stoppingAt(signal, report));
     const save = async () =>
       void (await quietly('save', async (report) => createSave(await openLab(name), SAVE, report)));
     const reset = async () => void (await resetToSave(name, { save: SAVE }, SILENT));
@@ -67,10 +68,24 @@ export class ScratchLab implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#shield[Symbol.dispose]();
     this.#remover.stdin.end();
     if (this.#remover.exitCode === null && this.#remover.signalCode === null)
       await once(this.#remover, 'exit');
   }
+}
+
+/** Stops between two steps, so that nothing is still being created when the lab is removed. */
+function stoppingAt(signal: AbortSignal, report: Reporter): Reporter {
+  return {
+    ...report,
+    async runSteps(steps, plan) {
+      for (const step of steps) {
+        signal.throwIfAborted();
+        await report.runSteps([step], plan);
+      }
+    },
+  };
 }
 
 /** Runs an operation without showing its progress. If it fails, the error includes its warnings and its hint. */

@@ -1,21 +1,16 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { chmod, copyFile, mkdir, mkdtempDisposable, rename } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { attempt, errorMessage, must } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { describeDriver } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { ask } from '../terminal.ts';
+import { userCache } from '../user-folders.ts';
 import { download, kubectlUrl, RELEASE } from './download.ts';
 
 /** The places of kubectl in the members' image. */
 const IMAGE_PATHS = ['/usr/bin/kubectl', '/usr/local/bin/kubectl'];
-
-/** kubelab's folder in the user's cache. */
-export function userCache(): string {
-  return resolve(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'kubelab');
-}
 
 /** Each kubectl in the cache has a folder that is named after its version. */
 function cachedPath(version: string): string {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { tryRun } from '@kubelab/lab/processes';
+import { areChildrenShielded, tryRun } from '@kubelab/lab/processes';
 import type { Output, Reporter } from '../operations/reporter.ts';
 
 /** The Debian and Ubuntu packages that the netns driver needs. */
@@ -64,6 +64,7 @@ async function apt(words: readonly string[], progress: (phase: string, share: nu
     // RUNLEVEL=1 keeps the Docker service from starting, because each node runs its own engine.
     env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+    detached: areChildrenShielded(),
   });
   let said = '';
   for (const stream of [child.stdout, child.stderr])

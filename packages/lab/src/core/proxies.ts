@@ -57,6 +57,15 @@ export function withoutLoopback({ httpProxy, httpsProxy, noProxy }: Proxies): Pr
   return { httpProxy: reachable(httpProxy), httpsProxy: reachable(httpsProxy), noProxy };
 }
 
+/** The name under which containers in Docker Desktop and colima reach the host's loopback. */
+const HOST_OF_VM = 'host.docker.internal';
+const LOOPBACK_HOST = /(?<=^|\/\/|[@=,])(?:localhost|127(?:\.\d+){3}|\[::1\])(?=$|[/,]|:\d+(?:$|[/,]))/gm;
+
+/** Rewrites the loopback hosts in a URL, a list of hosts or an npmrc for a container in a virtual machine. */
+export function seenFromVm(text: string): string {
+  return text.replace(LOOPBACK_HOST, HOST_OF_VM);
+}
+
 /** A proxy may be given without a scheme. */
 export function isLoopbackUrl(url: string | undefined): boolean {
   const host = URL.parse(url?.includes('://') === true ? url : `http://${url}`)?.hostname ?? '';

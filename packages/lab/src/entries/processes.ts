@@ -13,5 +13,5 @@ export {
 export { endLeftovers, recordPids } from '../processes/leftovers.ts';
 export { spawnProcess } from '../processes/spawn.ts';
 export { startProxy, stopProxy } from '../proxy/control.ts';
-export { outputOf, run, runHere, tryRun } from '../run.ts';
+export { areChildrenShielded, outputOf, run, runHere, shieldChildren, tryRun } from '../run.ts';
 export { findProgram, isProgram, missingTools } from '../tools.ts';

@@ -143,6 +143,14 @@ suite('errors from the engine', () => {
       /network prune/,
       false,
     ],
+    ['all predefined address pools have been fully subnetted', /network prune/, false],
+    [
+      'failed to bind host port for 127.0.0.1:6443:172.18.0.2:443/tcp: address already in use',
+      /^port 6443 /,
+      false,
+    ],
+    ['failed to bind host port 127.0.0.1:5000/tcp: address already in use', /^port 5000 /, false],
+    ['failed to bind host port 10.0.0.9:80/tcp: cannot assign requested address', /cannot assign/, false],
     ['error while removing network: network x id 61d4 has active endpoints', /restart Docker/, false],
     ['Error response from daemon: No such container: x', /^docker rm: No such container: x$/, false],
   ] as const;

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -35,7 +36,7 @@ import {
 } from './containers.ts';
 import { docker, inspectContainers, tryDocker } from './engine.ts';
 import { ensureImage, removeImages } from './image.ts';
-import { prepareEngine } from './lab-engine.ts';
+import { prepareEngine, requireSharedFolder } from './lab-engine.ts';
 import { ensureNetwork } from './network.ts';
 import {
   COMPOSE_LABELS,
@@ -65,8 +66,11 @@ interface Container extends MemberStatus {
 export class DockerDriver implements Driver {
   async prepare(lab: DriverLab, tell: (line: string) => void): Promise<void> {
     await refuseOtherLabs(lab);
-    await prepareEngine(lab);
-    await ensureImage(tell);
+    const engine = await engineKind();
+    await prepareEngine(lab, engine);
+    const image = await ensureImage(tell);
+    // In a container, the engine may be the host's.
+    if (engine.isInVm || existsSync('/.dockerenv')) await requireSharedFolder(lab.folder, image);
     await prepareHosts(lab);
     await ensureNetwork(lab);
   }

@@ -66,7 +66,7 @@ const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?
     true,
   ],
   [
-    /non-overlapping IPv4 address pool|pool overlaps/,
+    /non-overlapping IPv4 address pool|pool overlaps|address pools have been fully subnetted/i,
     `the Docker engine has no network addresses left: run "docker network prune" to remove unused networks, ${AGAIN}`,
   ],
   [
@@ -81,6 +81,13 @@ const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?
   [/no space left on device/, `Docker's disk is full: check "docker system df" and free up space, ${AGAIN}`],
 ];
 
+const PORT_IN_USE = [
+  /Bind for \S+?:(\d+) failed/,
+  /listen (?:tcp|udp)4? \S+?:(\d+): bind/,
+  // Docker 28 adds the container's address and port, and Docker 29 only the protocol.
+  /failed to bind host port (?:for )?(?:[\d.]+|\[\S*?\]):(\d+)\S* address already in use/,
+];
+
 export function explain(words: readonly string[], error: CommandError): EngineError {
   if (error.isTimeout) {
     const sentence = `the Docker engine did not respond to "docker ${words[0]}" within ${ANSWER_MS / 1000} s: restart it, ${AGAIN}`;
@@ -88,9 +95,9 @@ export function explain(words: readonly string[], error: CommandError): EngineEr
   }
   const known = KNOWN.find(([pattern]) => pattern.test(error.stderr));
   if (known !== undefined) return new EngineError(known[1], known[2] === true, error);
-  const port = /Bind for \S+?:(\d+) failed|listen tcp4? \S+?:(\d+): bind/.exec(error.stderr);
-  if (port !== null) {
-    const sentence = `port ${port[1] ?? port[2]} on 127.0.0.1 is in use: free the port, ${AGAIN}`;
+  const port = PORT_IN_USE.map((pattern) => pattern.exec(error.stderr)?.[1]).find(Boolean);
+  if (port !== undefined) {
+    const sentence = `port ${port} on 127.0.0.1 is in use: free the port, ${AGAIN}`;
     return new EngineError(sentence, false, error);
   }
   const said = error.stderr.replace(/^(docker: )?Error response from daemon: /gm, '').trim();

@@ -1,14 +1,14 @@
-/** What the `docker` driver does differently on podman and on rootless engines. */
+/** What the `docker` driver does differently on podman, on rootless engines and in virtual machines. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { USUAL_SOCKET } from './core/engine.ts';
 import { type LabPlan, membersOf } from '../../core/plan.ts';
 import type { LabFolder } from '../../folder/folder.ts';
 import type { DriverLab } from '../driver.ts';
-import { dataVolumeName, sharedVolumeName } from './containers.ts';
+import { dataVolumeName, sharedVolumeName, WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker } from './engine.ts';
 import { labLabels } from './objects.ts';
-import { engineEndpoint, engineKind } from './probe.ts';
+import { engineEndpoint, type EngineKind } from './probe.ts';
 
 /** The value that DOCKER_HOST had in this process before a lab replaced it. */
 let replaced: { readonly host: string | undefined } | undefined;
@@ -18,13 +18,23 @@ function endpointFile(folder: LabFolder): string {
 }
 
 /** Records the lab's engine, unless it is rootful Docker. */
-export async function prepareEngine(lab: DriverLab): Promise<void> {
-  const { isPodman, isRootless } = await engineKind();
+export async function prepareEngine(lab: DriverLab, { isPodman, isRootless }: EngineKind): Promise<void> {
   if (!isPodman && !isRootless) return;
   const file = endpointFile(lab.folder);
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, (await engineEndpoint()) ?? `unix://${USUAL_SOCKET}`);
   if (isPodman) await createVolumes(lab);
+}
+
+/** An engine that cannot see a folder mounts an empty one instead, so members would wait for their certificates forever. */
+export async function requireSharedFolder({ path }: LabFolder, image: string): Promise<void> {
+  const options = ['--rm', '--pull=never', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];
+  const check = ['--entrypoint=sh', image, '-c', 'test ! -e /lab/lab.json || echo found'];
+  if ((await docker('run', ...options, '--volume', `${path}:/lab:ro`, ...check)).includes('found')) return;
+  throw new Error(
+    `the Docker engine cannot read the lab's folder ${path}: share it with Docker under the same path, ` +
+      'or set KUBELAB_HOME (TMPDIR for createLab and crashtest) to a shared folder, such as one in your home folder',
+  );
 }
 
 /** podman drops the labels of volumes that are created together with a container. */

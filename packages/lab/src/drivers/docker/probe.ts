@@ -82,6 +82,8 @@ function otherSockets(): string[] {
 export interface EngineKind {
   readonly isPodman: boolean;
   readonly isRootless: boolean;
+  /** True if the engine has neither this machine's files nor its loopback. */
+  readonly isInVm: boolean;
 }
 
 export async function engineKind(): Promise<EngineKind> {
@@ -93,6 +95,7 @@ export async function engineKind(): Promise<EngineKind> {
   return {
     isPodman: isRunning && engine.isPodman === true,
     isRootless: isRunning && engine.mode === 'rootless',
+    isInVm: isRunning && !engine.isHere,
   };
 }
 

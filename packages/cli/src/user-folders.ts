@@ -1,0 +1,30 @@
+/** Where kubelab keeps files outside a lab's home. The library imports this module, so it has to load on Node 18. */
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import { homedir, tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+
+/** Docker Desktop and colima create these in the home folder. They are the only sign of a virtual machine that needs no running engine. */
+const VM_FOLDERS = ['.docker/desktop', '.colima'];
+const SYSTEM_TEMPORARY = /^(\/private)?(\/tmp$|\/var\/folders\/)/;
+
+/** kubelab's folder in the user's cache. */
+export function userCache(): string {
+  return resolve(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'kubelab');
+}
+
+/**
+ * Creates a folder for a temporary lab. Containers mount its files, and an engine in a virtual machine may see only the home folder. So
+ * the user's cache replaces the system's temporary folder there. A `TMPDIR` that the user has chosen is kept.
+ */
+export async function temporaryLabFolder(prefix: string, platform = process.platform): Promise<string> {
+  const mayUseVm = platform === 'darwin' || VM_FOLDERS.some((name) => existsSync(join(homedir(), name)));
+  if (mayUseVm && SYSTEM_TEMPORARY.test(tmpdir())) {
+    const inCache = await mkdir(userCache(), { recursive: true })
+      .then(() => mkdtemp(join(userCache(), prefix)))
+      // Labs without containers also work with a read-only home.
+      .catch(() => undefined);
+    if (inCache !== undefined) return inCache;
+  }
+  return mkdtemp(join(tmpdir(), prefix));
+}

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+
+test('Ctrl+C does not reach a program while children are shielded', async () => {
+  // As a terminal does, the program signals the whole process group of its parent.
+  const script = `
+    import { shieldChildren, tryRun } from ${JSON.stringify(import.meta.resolve('./run.ts'))};
+    process.on('SIGINT', () => undefined);
+    const interrupted = () => tryRun(['sh', '-c', 'kill -s INT -- -$PPID; printf done']);
+    const shield = shieldChildren();
+    const during = await interrupted();
+    shield[Symbol.dispose]();
+    process.stdout.write(JSON.stringify([during, await interrupted()]));`;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', script], { detached: true });
+  assert.equal(await text(child.stdout), '["done",null]');
+});
