@@ -14,7 +14,7 @@ test('an archive from a pipe can be read twice, is removed afterwards, and keeps
   execFileSync('mkfifo', [pipe]);
   const piped = async <T>(use: (file: string) => Promise<T>) =>
     (await Promise.all([withArchiveFile(pipe, use), writeFile(pipe, 'bytes')]))[0];
-  const [copy = '', ...texts] = await piped(async (file) => [
+  const [copy, ...texts] = await piped(async (file) => [
     file,
     await readFile(file, 'utf8'),
     await readFile(file, 'utf8'),

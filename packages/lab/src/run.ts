@@ -19,6 +19,7 @@ export class CommandError extends Error {
   }
 }
 
+/** A terminal signals the whole process group, so this is a property of the process. */
 let shieldCount = 0;
 
 /**
