@@ -3,6 +3,35 @@ import { test } from 'node:test';
 import { KIND_HEADER, KindCaller } from './support/kind.ts';
 import { ownName } from './support/lab.ts';
 
+/** The cluster has what scripts expect as soon as it is created, and none of kubelab's extras. */
+async function checkObjects(caller: KindCaller, name: string): Promise<void> {
+  const lines = async (line: string) =>
+    (await caller.output(`k() { kubectl -n kube-system "$@"; }; ${line}`)).split('\n').slice(0, -1);
+  // These are the selectors that e2e-framework waits for.
+  const ready = (selector: string) => lines(`k wait --timeout 0 --for condition=Ready pod -l '${selector}'`);
+  assert.equal(
+    (await ready('component in (etcd,kube-apiserver,kube-controller-manager,kube-scheduler)')).length,
+    4,
+  );
+  assert.equal((await ready('k8s-app in (kindnet,kube-dns,kube-proxy)')).length, 8);
+  assert.deepEqual(
+    await lines(`k get cm kubeadm-config -o yaml | grep -o 'podSubnet.*'; kubectl -n kube-public get cm cluster-info -o name
+      kubectl get node ${name}-worker -o jsonpath='{.spec.providerID}{"\\n"}'
+      kubectl get nodes -l node-role.kubernetes.io/worker -o name; kubectl get storageclass,ingressclass,crd -o name
+      kubectl api-resources --api-group metrics.k8s.io -o name`),
+    [
+      'podSubnet: 10.244.0.0/16',
+      'configmap/cluster-info',
+      `kind://docker/${name}/${name}-worker`,
+      'storageclass.storage.k8s.io/standard',
+    ],
+  );
+  const events =
+    await lines(`k set image deploy/coredns coredns=other:1; k rollout status --timeout 1m deploy/coredns
+    k get events --field-selector reason=EditHasNoEffect -o jsonpath='{.items[*].message}{"\\n"}'`);
+  assert.match(events.at(-1) ?? '', /^The change to image of container coredns has no effect/);
+}
+
 test('a script that calls kind creates, uses and deletes a cluster', { timeout: 300_000 }, async () => {
   await using caller = new KindCaller('hollow');
   const name = ownName('1.36-with-a-name-longer-than-that-of-a-lab');
@@ -23,6 +52,7 @@ test('a script that calls kind creates, uses and deletes a cluster', { timeout: 
     await caller.output('kubectl config current-context; kubectl get nodes -o name | cut -d / -f 2'),
     `kind-${name}\n${nodes}`,
   );
+  await checkObjects(caller, name);
   assert.deepEqual(await caller.run('kind create cluster', { env }), {
     code: 1,
     stdout: '',

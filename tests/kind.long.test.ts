@@ -16,6 +16,43 @@ function runPod(name: string, image: string, node: string): string {
   return `kubectl run ${name} --image ${image} --image-pull-policy Never --overrides '${spec}'`;
 }
 
+/** The pod `here` reaches the Service `all` by name exactly when CoreDNS has pods, and a new Service only with kube-proxy. */
+async function checkAddons(caller: KindCaller, control: string, lab: string): Promise<void> {
+  const system = (line: string) => caller.output(`k() { kubectl -n kube-system "$@"; }; ${line}`);
+  const get = (host: string) => `timeout 3 wget -qO- http://${host}:8080/cgi-bin/who`;
+  const isReached = async (host: string) =>
+    (await caller.run(`kubectl exec here -- ${get(host)}`)).code === 0;
+  const reach = (host: string) =>
+    caller.output(`kubectl exec here -- sh -c 'until ${get(host)}; do sleep 1; done'`, {
+      timeoutMs: 120_000,
+    });
+  const gone = (app: string) => `k wait --timeout 1m --for delete pod -l k8s-app=${app}`;
+
+  await system(`k get pod kube-apiserver-${control}`);
+  for (const workload of ['deploy/coredns', 'ds/kube-proxy', 'ds/kindnet']) {
+    const starts = async () => Number(await system(`k logs ${workload} | grep -c 'starting for a new pod'`));
+    const before = await starts();
+    await system(`k rollout restart ${workload}; k rollout status --timeout 2m ${workload}`);
+    assert.ok((await starts()) > before, workload);
+  }
+  await reach('all');
+
+  await system(`k scale deploy/coredns --replicas 0; ${gone('kube-dns')}`);
+  assert.equal(await isReached('all'), false);
+  await system('k scale deploy/coredns --replicas 1; k rollout status --timeout 2m deploy/coredns');
+  await reach('all');
+
+  // As in Kubernetes, the existing rules stay in the kernel.
+  await system(
+    `k delete ds/kube-proxy; ${gone('kube-proxy')}; kubectl expose pod all --port 8080 --name later`,
+  );
+  assert.deepEqual([await isReached('all'), await isReached('later')], [true, false]);
+  assert.match(
+    await caller.output(`kubelab logs ${control} --name ${lab}`),
+    /"component":"kube-proxy".*"msg":"stopped"/,
+  );
+}
+
 suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
   let stopEngine = () => Promise.resolve();
   before(async () => void (stopEngine = await startEngine()));
@@ -52,7 +89,7 @@ suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
 
       // kubelab's own commands use the same node names.
       assert.equal(await caller.output(`kubelab shell ${control} --name ${lab} -- hostname`), `${control}\n`);
-      await caller.output(`kubectl wait --timeout 1m -n kube-system --for create pod/kube-proxy-${control}`);
+      await checkAddons(caller, control, lab);
       assert.equal(
         await caller.output(`kind export logs -n ${name} logs; test -s logs/members/${worker}.log`),
         'logs\n',
@@ -71,10 +108,15 @@ test('reset and restore keep the node names, and a restored lab is not a kind cl
   await using caller = new KindCaller('hollow');
   const name = ownName('saved');
   const nodes = `node/${name}-control-plane\nnode/${name}-worker\n`;
-  await caller.output(`kubelab kind create cluster -n ${name} --config -`, { input: TWO_NODES });
+  const env = { KUBELAB_KIND_EXTRAS: 'ingress,load-balancer,metrics' };
+  await caller.output(`kubelab kind create cluster -n ${name} --config -`, { input: TWO_NODES, env });
+  assert.match(await caller.output('kubectl api-versions'), /^metrics\.k8s\.io/m);
+  await caller.output(`kubectl -n kube-system delete ds/kube-proxy; kubelab start --name kind-${name}`);
+  assert.equal(await caller.output('kubectl -n kube-system get ds -o name'), 'daemonset.apps/kindnet\n');
   await caller.output(
     `kubelab remove ${name}-control-plane --name kind-${name}; kubelab reset --name kind-${name}`,
   );
+  await caller.output('kubectl -n kube-system rollout status --timeout 1m ds/kube-proxy');
   assert.equal(await caller.output('kubectl get nodes -o name'), nodes);
 
   await caller.output(`kubelab backup lab.tgz --name kind-${name}; kubelab down --name kind-${name}`);

@@ -32,7 +32,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/kubelab envtest|TEST_ASSET_/, 'tests/envtest.e2e.test.ts'],
   [/^kubelab crashtest /, 'tests/crashtest/crashtest.long.test.ts'],
   [/^\.\/kubelab (learn|down --name learn)\b/, 'tests/learn.e2e.test.ts'],
-  [/^(\.\/kubelab kind|kind|export PATH="\$PWD\/bin:)/, 'tests/kind.long.test.ts'],
+  [/^(\.\/kubelab kind|(KUBELAB_KIND_EXTRAS=\S+ )?kind|export PATH="\$PWD\/bin:)/, 'tests/kind.long.test.ts'],
   [/--cni none|kube-flannel\.yml|=Ready nodes --all$/, 'tests/cni.long.test.ts'],
   [/^helm /, 'tests/charts.long.test.ts'],
   [/^\.\/kubelab up --listen/, 'tests/other-machine.long.test.ts'],

@@ -4,7 +4,10 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { reviewVersionFlag } from './core/review-version.ts';
 import { PARTS } from './optional/parts.ts';
 
-/** The names are upstream's. Only `--grpc-port`, `--envtest`, `--tracing` and `--member-logs-endpoint` are kubelab's own. */
+/**
+ * The names are upstream's. Only `--grpc-port`, `--envtest`, `--tracing`, `--built-in-metrics-api` and
+ * `--member-logs-endpoint` are kubelab's own.
+ */
 const OWN_FLAGS = {
   // Serving
   'bind-address': {
@@ -52,6 +55,11 @@ const OWN_FLAGS = {
     default: false,
     description:
       'as under envtest: do not aggregate ClusterRoles or serve metrics.k8s.io, and ignore removed feature gates',
+  },
+  'built-in-metrics-api': {
+    type: 'boolean',
+    default: true,
+    description: "serve metrics.k8s.io from the kubelets' statistics, without a metrics-server",
   },
 
   // Storage

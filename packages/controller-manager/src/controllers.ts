@@ -99,7 +99,7 @@ export const controllers: readonly Registration[] = [
   {
     name: 'storage-class-installer',
     ownRole: 'system:controller:storage-class-installer',
-    make: storageClassInstaller,
+    make: (deps, { flags }) => (flags['kind-addons'] ? undefined : storageClassInstaller(deps)),
   },
   {
     name: 'storage-version-migrator-controller',

@@ -192,6 +192,12 @@ export const flagSpecs = {
     description:
       'install the CustomResourceDefinitions of the Gateway API and the GatewayClass kubelab, once in each cluster',
   },
+  'kind-addons': {
+    type: 'boolean',
+    default: false,
+    description:
+      "the cluster has kind's add-ons: create no StorageClasses, and warn about edits that have no effect",
+  },
   'cluster-domain': {
     type: 'string',
     default: DEFAULT_CLUSTER_DOMAIN,

@@ -1,5 +1,5 @@
 import { ConfigMap } from '@kubelab/api';
-import type { DeepReadonly, InformerFactory } from '@kubelab/client';
+import type { DeepReadonly, EventRecorder, InformerFactory } from '@kubelab/client';
 import type { Logger } from '@kubelab/component-base';
 import { NO_COREFILE, parseCorefile } from './core/corefile.ts';
 import type { Upstream } from './upstream.ts';
@@ -8,16 +8,23 @@ import type { Upstream } from './upstream.ts';
 export function followCorefile(
   informers: InformerFactory,
   upstream: Upstream,
-  log: Logger,
-  signal: AbortSignal,
+  {
+    log,
+    events,
+    signal,
+    domain,
+  }: { log: Logger; events: EventRecorder; signal: AbortSignal; domain: string },
 ): void {
   const maps = informers.filtered(ConfigMap, {
     namespace: 'kube-system',
     fieldSelector: 'metadata.name=coredns',
   });
-  const follow = ({ data }: DeepReadonly<ConfigMap>) => {
-    const config = parseCorefile(data?.['Corefile'] ?? '');
-    for (const notice of config.notices) log.warn('ignoring an unsupported part of the Corefile', { notice });
+  const follow = (map: DeepReadonly<ConfigMap>) => {
+    const config = parseCorefile(map.data?.['Corefile'] ?? '', domain);
+    for (const notice of config.notices) {
+      log.warn('ignoring an unsupported part of the Corefile', { notice });
+      events.event(map, 'Warning', 'EditHasNoEffect', `A part of the Corefile has no effect: ${notice}.`);
+    }
     upstream.follow(config);
   };
   maps.addHandler({

@@ -1,5 +1,6 @@
 import {
   createClient,
+  createEventRecorder,
   createInformerFactory,
   loadKubeconfig,
   serveSecurely,
@@ -70,7 +71,13 @@ export const dns: ComponentOptions<typeof flags> = {
       clock,
       onCache: (outcome) => lookups.add({ outcome }),
     });
-    followCorefile(createInformerFactory(client, deps), upstream, log, signal);
+    const events = createEventRecorder(client, {
+      ...deps,
+      component: 'dns',
+      host: flags['node-name'],
+      signal,
+    });
+    followCorefile(createInformerFactory(client, deps), upstream, { log, events, signal, domain });
 
     // 3. Listen on the node's own addresses, only after the caches are filled.
     for (const address of splitList(flags['node-ip'])) {

@@ -19,6 +19,7 @@ export const flags = {
     description:
       'the scheduling algorithm in ipvs mode, such as rr (round robin), lc (least connections) or sh (source hashing)',
   },
+  'network-policies': { type: 'boolean', default: true, description: 'also enforce NetworkPolicies' },
   'cluster-cidr': {
     type: 'string',
     default: DEFAULT_POD_CIDRS.IPv4,

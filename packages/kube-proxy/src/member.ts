@@ -17,7 +17,7 @@ import { removeLeftovers } from './leftovers.ts';
 import { chooseMode } from './modes.ts';
 import { applyScript } from './nft.ts';
 import { addressesOf } from './node-addresses.ts';
-import { Policies } from './policies.ts';
+import { Policies, type PoliciesDeps } from './policies.ts';
 import { Proxy } from './proxy.ts';
 import { RuleReports } from './rule-reports.ts';
 import { watchSctp } from './sctp.ts';
@@ -75,13 +75,13 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
           forgetUdp: (endpoints) => forgetUdp(endpoints, family, log),
         }),
     );
-    const policies = new Policies({
-      ...deps,
-      families: chosen.map(({ settings }) => settings.family),
-      apply: applyScript,
-      seesBridge: chosen.every(({ settings }) => !settings.bridgeBypass),
-      hasIpvs: flags['proxy-mode'] === 'ipvs',
-    });
+    const policies = flags['network-policies']
+      ? policiesOf(
+          deps,
+          chosen.map(({ settings }) => settings),
+          flags,
+        )
+      : undefined;
     const nodeIp = flags['node-ip'];
     const announcer =
       nodeIp === undefined ? undefined : new Announcer({ ...deps, addresses: addressesOf(nodeIp) });
@@ -96,7 +96,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     // The kernel loads its conntrack module for the first rule that needs it.
     await setTcpTimeouts(flags, log);
     await announcer?.start();
-    void policies.start(signal).catch(() => undefined);
+    void policies?.start(signal).catch(() => undefined);
 
     // 5. Serve health and metrics.
     const metrics = () => proxyMetrics(proxies);
@@ -109,7 +109,21 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
   },
 };
 
-async function settingsOf(
+export function policiesOf(
+  deps: Omit<PoliciesDeps, 'apply' | 'seesBridge'>,
+  settings: readonly { readonly family: IpFamily; readonly bridgeBypass: boolean }[],
+  flags: ProxyFlags,
+): Policies {
+  return new Policies({
+    ...deps,
+    families: settings.map(({ family }) => family),
+    apply: applyScript,
+    seesBridge: settings.every(({ bridgeBypass }) => !bridgeBypass),
+    hasIpvs: flags['proxy-mode'] === 'ipvs',
+  });
+}
+
+export async function settingsOf(
   family: IpFamily,
   flags: Pick<ProxyFlags, 'cluster-cidr' | 'service-cluster-ip-range'>,
 ) {

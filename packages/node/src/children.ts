@@ -136,7 +136,11 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'publish-status-address': 'localhost',
     'published-ports': flags['published-web-ports'],
   });
-  return { name: 'node-helpers', args: ['node-helpers', ...proxy, ...dns, ...ingress] };
+  const own = flagList({
+    'pod-bound': flags['pod-bound-helpers'] || undefined,
+    ingress: flags.ingress ? undefined : false,
+  });
+  return { name: 'node-helpers', args: ['node-helpers', ...own, ...proxy, ...dns, ...ingress] };
 }
 
 /** The node's engine. Its default bridge uses the pod CIDR. Rules, routes and masquerading are managed by the kubelet and kube-proxy. */

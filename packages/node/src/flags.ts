@@ -63,6 +63,13 @@ export const nodeFlags = {
     description: 'the DNS domain of the cluster',
   },
   ...kubeProxyFlags,
+  'pod-bound-helpers': {
+    type: 'boolean',
+    default: false,
+    description:
+      'run kube-proxy, DNS and network policies only while the node has their pods, as in a kind cluster',
+  },
+  ingress: { type: 'boolean', default: true, description: 'run the ingress controller' },
   'node-capacity': {
     type: 'string',
     default: 'cpu=4,memory=4Gi,pods=110',

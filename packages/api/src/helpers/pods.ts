@@ -53,6 +53,21 @@ export function isMemberPod(pod: {
   return pod.spec?.schedulerName === MEMBERS_SCHEDULER;
 }
 
+/** An annotation of pods in `kube-system`. It names the container that represents a built-in component of the pod's node. */
+export const BUILT_IN_CONTAINER = 'kubelab.dev/built-in-container';
+
+/** The container of a kind cluster's add-on, such as `coredns`, for which the node runs its own component instead of the image. */
+export function builtInContainer({
+  metadata,
+}: {
+  readonly metadata: {
+    readonly namespace?: string | undefined;
+    readonly annotations?: Readonly<Record<string, string>> | undefined;
+  };
+}): string | undefined {
+  return metadata.namespace === 'kube-system' ? metadata.annotations?.[BUILT_IN_CONTAINER] : undefined;
+}
+
 /** Whether the pod represents a static pod, which is defined by a file on the node. */
 export function isMirrorPod(pod: AnyPod): boolean {
   return pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;

@@ -1,4 +1,4 @@
-import { errors, type FieldError, invalid, isMemberPod } from '@kubelab/api';
+import { builtInContainer, errors, type FieldError, invalid, isMemberPod } from '@kubelab/api';
 import type { Outcome } from '../core/messages.ts';
 import type { Call } from '../registry/call.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -24,7 +24,14 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
   const pod = await podOf(lookup, info);
   const container = containerOf(pod, query.get('container'));
   const { nodeName } = pod.spec;
-  const source = isMemberPod(pod) ? kubelets.members : nodeName ? kubeletOf(nodeName, lookup) : undefined;
+  // The log of a built-in component is part of its node's log. A hollow node runs no such component.
+  const isBuiltIn =
+    builtInContainer(pod) === container &&
+    kubelets.members !== undefined &&
+    pod.status?.containerStatuses?.some(({ containerID }) => containerID?.startsWith('hollow:') === false) ===
+      true;
+  const source =
+    isMemberPod(pod) || isBuiltIn ? kubelets.members : nodeName ? kubeletOf(nodeName, lookup) : undefined;
   // A pod without a node has an empty log, which is not an error.
   const stream = { kind: 'stream', code: 200, headers: { 'content-type': 'text/plain' } } as const;
   if (source === undefined) return { ...stream, body: nothing() };
@@ -33,7 +40,8 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
     const value = query.get(name);
     if (value !== null) options.set(name, value);
   }
-  const place = [info.namespace, info.name, container].map((part) => encodeURIComponent(part)).join('/');
+  const name = isBuiltIn ? `${container}-${nodeName}` : info.name;
+  const place = [info.namespace, name, container].map((part) => encodeURIComponent(part)).join('/');
   const path = `/containerLogs/${place}?${options.toString()}`;
   return { ...stream, body: await kubelets.get(source, path, request.signal) };
 }

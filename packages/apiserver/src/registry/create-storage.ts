@@ -42,7 +42,10 @@ export function createStorage(store: Store, context: Context<ApiServerFlags>): S
   const enabled = enabledResources(flags['runtime-config']).filter(({ group }) => !unguarded.includes(group));
   const gated = new GatedRules(features);
   const published = withStoredVersions(gated.served(enabled));
-  const builtIn = [...withOwnRules(published), ...(flags.envtest ? [] : METRICS_RESOURCES)];
+  const builtIn = [
+    ...withOwnRules(published),
+    ...(flags.envtest || !flags['built-in-metrics-api'] ? [] : METRICS_RESOURCES),
+  ];
 
   // Admission, authorizers and allocators also read the kinds that `--runtime-config` hides from clients.
   const objects = new Objects({ ...context, store }, [...builtIn, ...resources]);

@@ -44,7 +44,7 @@ export function readKindConfig(value: unknown, file: string, parseYaml: ParseYam
   const { network, skippedPhases, nodeMounts, ...components } = cluster;
   const skipped = [...skippedPhases, ...(registrations[nodes.indexOf(first)]?.skippedPhases ?? [])];
   if (kubeProxyMode === 'none') skipped.push('addon/kube-proxy');
-  for (const phase of skipped) tell(`${phase} cannot be turned off`);
+  for (const phase of skipped) tell(cannotSkip(phase));
   const names = registrations.flatMap((registration) => registration.name ?? []);
   if (new Set(names).size < names.length)
     fields.fail('kubeadmConfigPatches', 'several nodes have the same name');
@@ -69,10 +69,16 @@ export function readKindConfig(value: unknown, file: string, parseYaml: ParseYam
     registries,
     featureGates,
     runtimeConfig,
+    ...(skipped.length > 0 && { skippedPhases: skipped }),
     pathsFrom: '.',
     loopbackPorts: reader.loopbackPorts,
     notices: [...notices],
   };
+}
+
+/** Only a cluster of `kubelab kind` can leave out an add-on. */
+export function cannotSkip(phase: string): string {
+  return `${phase} cannot be turned off`;
 }
 
 function readNetworking(fields: Fields | undefined, tell: KindReader['tell']) {

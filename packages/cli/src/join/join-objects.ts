@@ -44,35 +44,23 @@ function onConfig(name: string, verbs: string[]) {
  * Writes the objects that a node needs to join: `cluster-info` as with kubeadm, the description of the lab, and the roles for reading them.
  * Existing objects are updated.
  */
-export async function writeJoinObjects(client: KubeClient, { folder, plan }: DriverLab): Promise<void> {
-  const ca = await readFile(join(folder.path, 'pki/ca.crt'), 'utf8');
+export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Promise<void> {
+  const { plan } = lab;
   const inSystem = (name: string) => ({ name, namespace: 'kube-system', labels: LABELS });
-  const inPublic = (name: string) => ({ name, namespace: 'kube-public', labels: LABELS });
-  const grant = async (metadata: Metadata, subjects: RoleBinding['subjects'], rules: Role['rules']) => {
-    await ensure(client, Role, { metadata, rules });
-    const roleRef = { apiGroup: RBAC, kind: 'Role', name: metadata.name };
-    await ensure(client, RoleBinding, { metadata, roleRef, subjects });
-  };
-  await ensureConfig(client, inPublic('cluster-info'), 'kubeconfig', clusterKubeconfig(apiAddress(plan), ca));
+  await writeClusterInfo(client, lab, apiAddress(plan));
   await ensureConfig(client, inSystem(JOIN_CONFIG), 'lab.json', JSON.stringify(joinInfo(plan), undefined, 2));
   const accounts = Object.values(NODE_ACCOUNTS);
   for (const name of accounts) await ensure(client, ServiceAccount, { metadata: inSystem(name) });
 
-  // A new node has no certificate yet, so everybody may read the data that is signed with the token.
-  await grant(
-    inPublic('kubelab:cluster-info'),
-    [user('system:anonymous')],
-    [onConfig('cluster-info', ['get'])],
-  );
   const joinRules = [
     onConfig(JOIN_CONFIG, ['get']),
     { apiGroups: [''], resources: ['serviceaccounts/token'], resourceNames: accounts, verbs: ['create'] },
   ];
-  await grant(inSystem('kubelab:join'), [group(JOIN_GROUP)], joinRules);
+  await grant(client, inSystem('kubelab:join'), [group(JOIN_GROUP)], joinRules);
   // Nodes on other machines record their end of the link here, and the supervisor creates the lab's end.
   await ensure(client, ConfigMap, { metadata: inSystem(JOIN_LINKS), data: {} });
   const linkRules = [onConfig(JOIN_LINKS, ['get', 'list', 'watch', 'update'])];
-  await grant(inSystem('kubelab:links'), [group(JOIN_GROUP), user('kubelab:members')], linkRules);
+  await grant(client, inSystem('kubelab:links'), [group(JOIN_GROUP), user('kubelab:members')], linkRules);
   await ensure(client, ClusterRole, {
     metadata: { name: 'kubelab:get-nodes', labels: LABELS },
     rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get', 'list'] }],
@@ -83,6 +71,35 @@ export async function writeJoinObjects(client: KubeClient, { folder, plan }: Dri
   await bind(client, 'kubelab:node-network-policies', 'kubelab:network-policies', account('kube-proxy'));
   await bind(client, 'kubelab:node-trace-reporter', 'kubelab:trace-reporter', account('kube-proxy'));
   await bind(client, 'kubelab:node-ingress', 'kubelab:ingress', account('kubelab-ingress'));
+}
+
+/** Publishes the cluster's CA and the API's `host:port`. */
+export async function writeClusterInfo(
+  client: KubeClient,
+  { folder }: DriverLab,
+  server: string,
+): Promise<void> {
+  const ca = await readFile(join(folder.path, 'pki/ca.crt'), 'utf8');
+  const inPublic = (name: string) => ({ name, namespace: 'kube-public', labels: LABELS });
+  await ensureConfig(client, inPublic('cluster-info'), 'kubeconfig', clusterKubeconfig(server, ca));
+  // A new node has no certificate yet, so everybody may read the data that is signed with the token.
+  await grant(
+    client,
+    inPublic('kubelab:cluster-info'),
+    [user('system:anonymous')],
+    [onConfig('cluster-info', ['get'])],
+  );
+}
+
+async function grant(
+  client: KubeClient,
+  metadata: Metadata,
+  subjects: RoleBinding['subjects'],
+  rules: Role['rules'],
+): Promise<void> {
+  await ensure(client, Role, { metadata, rules });
+  const roleRef = { apiGroup: RBAC, kind: 'Role', name: metadata.name };
+  await ensure(client, RoleBinding, { metadata, roleRef, subjects });
 }
 
 function joinInfo(plan: LabPlan): JoinInfo {

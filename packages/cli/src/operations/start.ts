@@ -13,6 +13,8 @@ import {
 import {
   describeLab,
   firstToStart,
+  hasExtra,
+  hasKindObjects,
   MEMBER_KINDS,
   type MemberPlan,
   membersOf,
@@ -152,19 +154,26 @@ function startSteps(
       title: 'Waiting for the scheduler and controllers',
       run: (tell) => controllersReady({ ...waiter, tell }, needed, started, sinceMs),
     },
-    !hasOwnCni && {
-      title: 'Waiting for DNS',
-      isSkipped: !hasBuiltInCni,
-      run: (tell) => dnsReady({ ...waiter, tell }),
+    hasKindObjects(plan) && {
+      title: 'Waiting for the pods in kube-system',
+      run: async (tell, skip) =>
+        (await import('../up/kind-addons.ts')).kindAddonsReady({ ...waiter, tell }, skip),
     },
+    !hasOwnCni &&
+      !hasKindObjects(plan) && {
+        title: 'Waiting for DNS',
+        isSkipped: !hasBuiltInCni,
+        run: (tell) => dnsReady({ ...waiter, tell }),
+      },
     new SaveFolder(lab.folder.images).isFirstDue &&
       canBeSaved && {
         title: 'Saving the initial state for "kubelab reset"',
         async run(_, skip) {
           // A Compose lab may have saved itself during the earlier steps.
           if (!new SaveFolder(lab.folder.images).isFirstDue) return;
-          await saveFirstReady(labSite(lab), hasBuiltInCni).catch((error: unknown) =>
-            skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
+          await saveFirstReady(labSite(lab), hasBuiltInCni && hasExtra(plan, 'ingress')).catch(
+            (error: unknown) =>
+              skip(`Could not save the initial state for "kubelab reset": ${errorMessage(error)}`),
           );
         },
       },

@@ -163,6 +163,7 @@ export function requestOf(
     nodeSettings: config.nodes,
     kubeletExtraArgs: { ...config.kubeletExtraArgs, ...readKubeletArgs(flags['kubelet-arg'] ?? []) },
     network: config.network,
+    kindAddons: config.kindAddons,
     registries: config.registries,
     featureGates: switches(config.featureGates, flags['feature-gates']),
     runtimeConfig: switches(config.runtimeConfig, flags['runtime-config']),

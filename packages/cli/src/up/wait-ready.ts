@@ -7,6 +7,7 @@ import { recordMarks } from '@kubelab/lab/folder';
 import {
   describeMember,
   listNames,
+  marksOf,
   marksPatch,
   type MemberPlan,
   membersOf,
@@ -34,8 +35,10 @@ export interface Waiter {
   readonly tell: (line: string) => void;
 }
 
+export class WaitTimeout extends Error {}
+
 /** Polls until `check` returns undefined. Its text says what is still missing, and becomes the error message after the timeout. */
-async function until(
+export async function until(
   what: string,
   { failing, waitMs, tell }: Waiter,
   check: () => Promise<string | undefined>,
@@ -56,7 +59,7 @@ async function until(
     last = missing;
     await delay(Math.min(POLL.maxMs, Math.max(POLL.minMs, POLL.share * (performance.now() - startMs))));
   }
-  throw new Error(`timed out after ${waitMs / 1000} s waiting for ${what}: ${last}`);
+  throw new WaitTimeout(`timed out after ${waitMs / 1000} s waiting for ${what}: ${last}`);
 }
 
 /** The load balancer closes connections until an API server is ready. Node has two messages for that, which would alternate. */
@@ -173,10 +176,10 @@ function expectedNodes({ plan, state }: OpenLab): MemberPlan[] {
   );
 }
 
-/** Waits until every node's DNS resolves the API's own Service. */
-export async function dnsReady(waiter: Waiter): Promise<void> {
+/** Waits until the DNS of every node, or of `only` these nodes, resolves the API's own Service. */
+export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promise<void> {
   const { lab } = waiter;
-  const nodes = expectedNodes(lab);
+  const nodes = expectedNodes(lab).filter((node) => only?.includes(node.name) ?? true);
   const name = `kubernetes.default.svc.${lab.plan.clusterDomain}`;
   await until('DNS to respond', waiter, async () => {
     const answers = await Promise.all(nodes.map((node) => lab.driver.resolves(lab, node, name)));
@@ -208,11 +211,11 @@ async function listNodes(lab: DriverLab): Promise<readonly Node[]> {
 async function labelNodes(lab: OpenLab): Promise<void> {
   const nodes = new Map((await listNodes(lab)).map((node) => [node.metadata.name, node]));
   for (const member of membersOf(lab.plan, 'node')) {
-    const { name, node: settings = {} } = member;
+    const { name } = member;
     const node = nodes.get(name);
     if (node?.spec.taints?.some(({ key }) => key === STOPPING.key) === true)
       await setStopping(lab, member, false);
-    const patch = node === undefined ? undefined : marksPatch(node, settings);
+    const patch = node === undefined ? undefined : marksPatch(node, marksOf(lab.plan, member));
     if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
   }
   await recordMarks(lab);

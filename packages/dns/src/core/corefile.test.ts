@@ -41,3 +41,20 @@ test('an empty or truncated Corefile is parsed without errors', () => {
   assert.equal(parseCorefile('').forwards.length, 0);
   assert.deepEqual(serversFor(parseCorefile('.:53 {\r\n  forward . 192.0.2.1'), 'a.b'), ['192.0.2.1']);
 });
+
+test('options, logging and changes to what the server always does are reported', () => {
+  const usual = COREFILE.replace('rewrite name a b', '');
+  const notices = (from: string, to: string) =>
+    parseCorefile(usual.replace(from, to), 'cluster.local').notices;
+  assert.deepEqual(notices('', ''), []);
+  assert.deepEqual(notices('errors', 'log'), ['the plugin log is not supported']);
+  assert.deepEqual(notices('max_concurrent 1000', 'force_tcp'), [
+    'the option "force_tcp" of forward is not supported',
+  ]);
+  assert.deepEqual(notices('cluster.local', 'cluster.local internal'), [
+    "the cluster's names are always served, and only in cluster.local",
+  ]);
+  assert.deepEqual(notices('forward . /etc/resolv.conf', 'health'), [
+    'other names are forwarded even without the forward plugin',
+  ]);
+});

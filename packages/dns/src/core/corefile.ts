@@ -28,9 +28,10 @@ export const NO_COREFILE: NamesConfig = {
 };
 
 /** Plugins whose function is always enabled here, or that only concern CoreDNS' own process. */
-const IMPLIED = new Set(
-  'errors health ready kubernetes prometheus loop reload loadbalance log bind debug'.split(' '),
-);
+const IMPLIED = new Set('errors health ready kubernetes prometheus loop reload loadbalance'.split(' '));
+/** The options in kubeadm's Corefile. They are accepted, so that only a user's edits are reported. */
+const USUAL_OPTIONS =
+  /^(pods insecure|fallthrough( in-addr\.arpa| ip6\.arpa)*|ttl 30|max_concurrent \d+|disable \S+ \S+|lameduck \S+)$/;
 
 interface Line {
   readonly words: readonly string[];
@@ -38,16 +39,21 @@ interface Line {
   readonly block: readonly Line[];
 }
 
-export function parseCorefile(text: string): NamesConfig {
+/** With `clusterDomain`, the notices also say where the file contradicts what the server always does. */
+export function parseCorefile(text: string, clusterDomain?: string): NamesConfig {
   const hosts = new Map<string, string[]>();
   const forwards = new Map<string, readonly string[]>();
   const notices: string[] = [];
   let cacheSeconds = 0;
   const lines = text.split(/\r?\n/).map((line) => line.replace(/(^|\s)#.*$/, '').trim());
-  for (const server of readBlock(lines)) {
+  const blocks = readBlock(lines);
+  for (const server of blocks) {
     const zones = server.words.map(domainOf);
     for (const { words, block } of server.block) {
       const [plugin = '', ...args] = words;
+      for (const option of plugin === 'hosts' ? [] : block.map((line) => line.words.join(' ')))
+        if (isKnown(plugin) && !USUAL_OPTIONS.test(option))
+          notices.push(`the option "${option}" of ${plugin} is not supported`);
       if (plugin === 'hosts') {
         if (args.length > 0) notices.push(`hosts does not support files: ${args.join(' ')}`);
         for (const entry of block) addHost(hosts, entry.words);
@@ -62,6 +68,7 @@ export function parseCorefile(text: string): NamesConfig {
       } else if (!IMPLIED.has(plugin)) notices.push(`the plugin ${plugin} is not supported`);
     }
   }
+  if (clusterDomain !== undefined) notices.push(...fixedBehaviour(blocks, forwards.has('.'), clusterDomain));
   return {
     hosts,
     forwards: [...forwards]
@@ -70,6 +77,22 @@ export function parseCorefile(text: string): NamesConfig {
     cacheSeconds,
     notices: [...new Set(notices)],
   };
+}
+
+function isKnown(plugin: string): boolean {
+  return IMPLIED.has(plugin) || ['forward', 'proxy', 'cache'].includes(plugin);
+}
+
+function fixedBehaviour(servers: readonly Line[], hasForward: boolean, clusterDomain: string): string[] {
+  const zones = servers
+    .flatMap(({ block }) => block)
+    .flatMap(({ words: [plugin, ...args] }) => (plugin === 'kubernetes' ? args.map(domainOf) : []))
+    .filter((zone) => !zone.endsWith('.arpa'));
+  const isClusterDomain = zones.length > 0 && zones.every((zone) => zone === clusterDomain);
+  return [
+    ...(isClusterDomain ? [] : [`the cluster's names are always served, and only in ${clusterDomain}`]),
+    ...(hasForward ? [] : ['other names are forwarded even without the forward plugin']),
+  ];
 }
 
 /** Consumes the lines up to the closing brace. */

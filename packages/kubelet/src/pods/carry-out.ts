@@ -3,6 +3,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { goDuration } from '../core/backoff.ts';
 import type { KillAction, PodPlan, StartAction } from '../core/plan-pod.ts';
 import type { PodObject, PodRuntime } from '../core/types.ts';
+import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
 import { type ContainerRecord, RuntimeError } from '../runtime/types.ts';
 import { type PodDeps, podText } from './deps.ts';
 import type { PodView } from './pod-view.ts';
@@ -44,11 +45,15 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     return false;
   }
   // These are prepared at the same time: the sandbox, the volumes, the images, and the objects for the environment.
+  // The runtime loads the pause image for the first sandbox, so a container with that image has to wait for it.
+  const hasPauseImage = Promise.withResolvers<void>();
+  const imageOf = async ({ container: { spec } }: StartAction) => {
+    if (spec.image === PAUSE_IMAGE) await hasPauseImage.promise;
+    return deps.images.ensure(view.pod, spec);
+  };
   const prepared = due.map((action) => ({
     action,
-    image: traced(deps.clock, 'image', action.container.spec.image, () =>
-      deps.images.ensure(view.pod, action.container.spec),
-    ),
+    image: traced(deps.clock, 'image', action.container.spec.image, () => imageOf(action)),
     objects: fetchEnvObjects(deps, view.pod, action.container.spec),
   }));
   const volumes = traced(deps.clock, 'volumes', undefined, () => deps.volumes.setUp(view.pod));
@@ -61,6 +66,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     claims,
   ]);
   await Promise.allSettled([sandbox]);
+  hasPauseImage.resolve();
   await Promise.race([fetched, view.ending]); // if the pod is deleted meanwhile, it does not wait for the image
 
   const ready = await sandbox.catch((error: unknown) => sandboxFailed(worker, error));

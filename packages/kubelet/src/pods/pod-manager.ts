@@ -2,9 +2,11 @@ import { isMirrorPod, MEMBERS_SCHEDULER, objectKey, Pod, Service } from '@kubela
 import type { DeepReadonly, Informer } from '@kubelab/client';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { Backoff } from '../core/backoff.ts';
+import { withPlaceholder } from '../core/built-in-container.ts';
 import { serviceEnv } from '../core/service-env.ts';
 import { isStaticPod } from '../core/static-pod.ts';
 import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
+import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
 import type { PodIdentity, PodListing, StateEntry } from '../runtime/types.ts';
 import type { PodDeps, PodManagerDeps } from './deps.ts';
 import { runPleg } from './pleg.ts';
@@ -142,7 +144,7 @@ export class PodManager {
   #update(pod: DeepReadonly<Pod>): void {
     if (isMirrorPod(pod)) this.#deps.mirrors.observe(pod);
     else if (this.#deps.workers.hasSynced && this.#known !== undefined)
-      this.#createOrUpdateWorker(pod, this.#known); // MANAGER-1
+      this.#createOrUpdateWorker(withPlaceholder(pod, PAUSE_IMAGE), this.#known); // MANAGER-1
   }
 
   #createOrUpdateWorker(pod: PodObject, known: ReadonlyMap<string, PodRuntime>): void {
@@ -153,7 +155,7 @@ export class PodManager {
 
   #remove(pod: DeepReadonly<Pod>): void {
     if (isMirrorPod(pod)) this.#deps.mirrors.forget(pod);
-    else this.#workers.get(pod.metadata.uid)?.remove(pod);
+    else this.#workers.get(pod.metadata.uid)?.remove(withPlaceholder(pod, PAUSE_IMAGE));
   }
 
   #addWorker(pod: PodObject, runtime: PodRuntime): PodWorker {

@@ -19,6 +19,7 @@ export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
     nodeCpu: plan.nodeCpu,
     nodeMemory: plan.nodeMemory,
     featureGates: plan.featureGates,
+    ...(plan.kindAddons === undefined ? {} : { kindAddons: plan.kindAddons }),
     ...kubeProxyOptionsOf(plan),
   };
 }

@@ -3,6 +3,7 @@ import { extraArgsOf } from './component-files.ts';
 import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { describeLab, describeMember } from './description.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
+import { hasExtra, hasKindObjects } from './kind-addons.ts';
 import { KUBE_PROXY_OPTIONS } from './kube-proxy-options.ts';
 import {
   fromHost,
@@ -149,6 +150,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'requestheader-allowed-names': 'front-proxy-client',
     'default-not-ready-toleration-seconds': clocks.notReadyToleration,
     'default-unreachable-toleration-seconds': clocks.unreachableToleration,
+    'built-in-metrics-api': hasExtra(plan, 'metrics') ? undefined : false,
     'runtime-config': plan.runtimeConfig?.join(','),
     ...gates(plan),
   });
@@ -276,11 +278,13 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
 function addonSettings(plan: LabPlan) {
   const { hasPodNetwork, hasBuiltInRoles } = describeLab(plan);
   return {
-    'cluster-dns-ip': plan.dnsIp,
+    'kind-addons': hasKindObjects(plan) || undefined,
+    // In a kind cluster, `kube-dns` is an ordinary Service that selects the CoreDNS pods.
+    'cluster-dns-ip': hasKindObjects(plan) ? '' : plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
     // Containers get their IPv4 network from the engine. In other labs the end of the members' network is free for load balancers.
-    'load-balancer-range': balancerRanges(plan),
-    'gateway-api': hasPodNetwork ? true : undefined,
+    'load-balancer-range': hasExtra(plan, 'load-balancer') ? balancerRanges(plan) : undefined,
+    'gateway-api': hasPodNetwork && hasExtra(plan, 'ingress') ? true : undefined,
     // Upstream's API server grants the controllers' permissions only to their service accounts.
     'use-service-account-credentials': hasBuiltInRoles ? undefined : true,
   };
@@ -358,6 +362,8 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
     'cluster-cidr': plan.clusterCidr,
     'service-cluster-ip-range': plan.serviceCidr,
     ...Object.fromEntries(KUBE_PROXY_OPTIONS.map(({ field, flag }) => [flag, plan[field]])),
+    'pod-bound-helpers': hasKindObjects(plan) || undefined,
+    ingress: hasExtra(plan, 'ingress') ? undefined : false,
     'cluster-dns': plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
     'node-capacity': `cpu=${member.node?.cpu ?? plan.nodeCpu},memory=${member.node?.memory ?? plan.nodeMemory},pods=110`,

@@ -1,11 +1,30 @@
 /** The labels and taints that a lab gives its nodes. Kubelets are not allowed to set roles themselves. Pure. */
+import { hasKindObjects } from './kind-addons.ts';
+import { type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 import type { NodeSettings } from './settings.ts';
 
 /** An annotation of Nodes whose labels and taints were set. Later changes by users are kept. */
 const DONE = 'kubelab.dev/settings-applied';
 const ROLE = 'node-role.kubernetes.io/';
 
-export type NodeMarks = Pick<NodeSettings, 'labels' | 'taints'>;
+export interface NodeMarks extends Pick<NodeSettings, 'labels' | 'taints'> {
+  /** Only set for the nodes of a kind cluster. They get no worker role, because kind sets none. */
+  readonly providerId?: string | undefined;
+}
+
+/** The node's settings, with what kind and kubeadm add to the nodes of a kind cluster. */
+export function marksOf(plan: LabPlan, { name, node = {} }: MemberPlan): NodeMarks {
+  if (!hasKindObjects(plan)) return node;
+  const isExcluded = `${ROLE}control-plane` in (node.labels ?? {}) && membersOf(plan, 'node').length > 1;
+  return {
+    ...node,
+    labels: {
+      ...(isExcluded ? { 'node.kubernetes.io/exclude-from-external-load-balancers': '' } : {}),
+      ...node.labels,
+    },
+    providerId: `kind://docker/${plan.kindCluster ?? plan.name}/${name}`,
+  };
+}
 
 export interface MarkedNode {
   readonly metadata: {
@@ -14,6 +33,7 @@ export interface MarkedNode {
     readonly annotations?: object | undefined;
   };
   readonly spec: {
+    readonly providerID?: string | undefined;
     readonly taints?: readonly { readonly key: string; readonly effect: string }[] | undefined;
   };
 }
@@ -21,7 +41,7 @@ export interface MarkedNode {
 /** The merge patch for a Node that is new, otherwise undefined. A node without a role becomes a worker, which `kubectl get nodes` shows. */
 export function marksPatch(
   { metadata, spec }: MarkedNode,
-  { labels = {}, taints = [] }: NodeMarks,
+  { labels = {}, taints = [], providerId }: NodeMarks,
 ): object | undefined {
   if (DONE in (metadata.annotations ?? {})) return undefined;
   const hasRole = Object.keys({ ...metadata.labels, ...labels }).some((label) => label.startsWith(ROLE));
@@ -29,12 +49,16 @@ export function marksPatch(
   const added = taints
     .map(parseTaint)
     .filter(({ key, effect }) => !before.some((taint) => taint.key === key && taint.effect === effect));
+  const specPatch = {
+    ...(added.length === 0 ? {} : { taints: [...before, ...added] }),
+    ...(providerId === undefined || spec.providerID ? {} : { providerID: providerId }),
+  };
   return {
     metadata: {
-      labels: { ...(hasRole ? {} : { [`${ROLE}worker`]: '' }), ...labels },
+      labels: { ...(hasRole || providerId !== undefined ? {} : { [`${ROLE}worker`]: '' }), ...labels },
       annotations: { [DONE]: 'true' },
     },
-    ...(added.length === 0 ? {} : { spec: { taints: [...before, ...added] } }),
+    ...(Object.keys(specPatch).length === 0 ? {} : { spec: specPatch }),
   };
 }
 

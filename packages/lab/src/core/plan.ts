@@ -1,5 +1,6 @@
 /** A lab's plan lists its members and their addresses. `planning.ts` creates it, and it is stored in the lab's folder. Pure. */
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
+import type { KindAddons } from './kind-addons.ts';
 import type { KubeProxyOptions } from './kube-proxy-options.ts';
 import type {
   DriverName,
@@ -57,7 +58,7 @@ export interface LabOptions extends KubeProxyOptions {
   readonly historyMs?: number | undefined;
 }
 
-export interface LabPlan extends PartChoices, LabOptions {
+export interface LabPlan extends PartChoices, LabOptions, KindAddons {
   readonly name: string;
   /** Replaces `name` in the names of containers and namespaces, if a lab in another home folder already uses that name. */
   readonly nameOnMachine?: string | undefined;
@@ -144,6 +145,7 @@ export type NodeEnvironment = Pick<
   | 'nodeCpu'
   | 'nodeMemory'
   | 'featureGates'
+  | 'kindAddons'
   | keyof KubeProxyOptions
 >;
 

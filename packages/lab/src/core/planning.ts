@@ -4,6 +4,7 @@ import { splitList } from '@kubelab/component-base/ip';
 import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
 import { describeLab } from './description.ts';
 import { labNetworks, withRoomFor } from './ip-family.ts';
+import { hasExtra, type KindAddons } from './kind-addons.ts';
 import { kubeProxyOptionsOf } from './kube-proxy-options.ts';
 import {
   hostAddress,
@@ -29,7 +30,7 @@ import type {
 import { sharedProcessOf } from './shared-processes.ts';
 import { isUpstream, type PartChoices } from './upstream.ts';
 
-export interface LabRequest extends LabOptions {
+export interface LabRequest extends LabOptions, KindAddons {
   readonly name: string;
   readonly kindCluster?: string | undefined;
   readonly driver: DriverName;
@@ -101,6 +102,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
   const empty: LabPlan = {
     name: request.name,
     ...(request.kindCluster === undefined ? {} : { kindCluster: request.kindCluster }),
+    ...(request.kindAddons === undefined ? {} : { kindAddons: request.kindAddons }),
     driver: request.driver,
     ...(request.light === true ? { light: true } : {}),
     timings: request.timings,
@@ -222,11 +224,11 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
       return { name, kind, index, address: '127.0.0.1', ports: own, published: own };
     }
     case 'netns': {
-      const published = publishedPorts(kind, allocate);
+      const published = publishedPorts(plan, kind, allocate);
       return { name, kind, index, address: hostAddress(plan, ADDRESS_BASE[kind] + index), ports, published };
     }
     case 'docker': {
-      const published = publishedPorts(kind, allocate);
+      const published = publishedPorts(plan, kind, allocate);
       if (kind === 'etcd') published.client = allocate.port();
       if (kind === 'dashboard') published.http = allocate.pagePort();
       // The balancer of a light lab is in the API server's container.
@@ -238,8 +240,9 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
 }
 
 /** The host ports that are forwarded to a member, in a lab with real nodes. */
-function publishedPorts(kind: MemberKind, allocate: Allocator): Record<string, number> {
-  if (kind === 'lb') return { rest: allocate.apiPort(), ...allocate.webPorts() };
+function publishedPorts(plan: LabPlan, kind: MemberKind, allocate: Allocator): Record<string, number> {
+  if (kind === 'lb')
+    return { rest: allocate.apiPort(), ...(hasExtra(plan, 'ingress') ? allocate.webPorts() : {}) };
   // The image server is also the lab's registry, as `localhost:PORT` on the machine and on every node.
   if (kind === 'images' && allocate.registryPort !== undefined) return { registry: allocate.registryPort() };
   return {};

@@ -1,3 +1,4 @@
+import type { KindAddons } from './kind-addons.ts';
 import type { KubeProxyOptions } from './kube-proxy-options.ts';
 import type { NodeMount } from './mounts.ts';
 import type { OutsideStore, Part, PartArgs, PartMounts } from './upstream.ts';
@@ -66,7 +67,7 @@ export interface RegistrySettings {
 }
 
 /** The settings of a configuration file. Flags take precedence. */
-export interface LabConfig extends KubeProxyOptions {
+export interface LabConfig extends KubeProxyOptions, KindAddons {
   readonly name?: string | undefined;
   readonly driver?: DriverName | undefined;
   readonly light?: boolean | undefined;
@@ -96,6 +97,8 @@ export interface LabConfig extends KubeProxyOptions {
   readonly featureGates?: readonly string[] | undefined;
   /** `resource.k8s.io/v1beta1=true`, for the API servers. */
   readonly runtimeConfig?: readonly string[] | undefined;
+  /** The phases of kubeadm that a kind configuration skips: `addon`, `addon/coredns` or `addon/kube-proxy`. */
+  readonly skippedPhases?: readonly string[] | undefined;
   /** The folder that relative paths start from, if it is not the file's. */
   readonly pathsFrom?: string | undefined;
   /** The ports that kind would publish on all interfaces, and a lab only on loopback. */

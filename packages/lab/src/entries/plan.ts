@@ -59,6 +59,14 @@ export {
   planJoined,
   VNI_MAX,
 } from '../core/joining.ts';
+export {
+  hasExtra,
+  hasKindObjects,
+  KIND_EXTRAS,
+  KIND_WORKLOADS,
+  type KindAddon,
+  type KindWorkload,
+} from '../core/kind-addons.ts';
 export { lastError, readableLine } from '../core/last-error.ts';
 export {
   KUBE_PROXY_OPTIONS,
@@ -68,12 +76,13 @@ export {
 } from '../core/kube-proxy-options.ts';
 export { flagList, type FlagValues, memberCommand, registryForward } from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
-export { type MarkedNode, marksPatch, type NodeMarks } from '../core/node-marks.ts';
+export { type MarkedNode, marksOf, marksPatch, type NodeMarks } from '../core/node-marks.ts';
 export { isWithin, mountAt } from '../core/mounts.ts';
 export { isNodeName, NODE_NAME_MAX } from '../core/node-names.ts';
 export {
   apiAddress,
   type ApiListener,
+  balancerOf,
   CONTROL_PLANE_MAX,
   type DriverName,
   findMember,

@@ -6,7 +6,7 @@ import {
   nodeRegistries,
   type ProxyFiles,
 } from '../drivers/docker/core/engine-registries.ts';
-import type { NodeMarks } from '../core/node-marks.ts';
+import { marksOf, type NodeMarks } from '../core/node-marks.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
 import { proxiesOf, proxyVariables } from '../core/proxies.ts';
 import type { RegistrySettings } from '../core/settings.ts';
@@ -79,7 +79,7 @@ const MARKS_FILE = 'node-marks.json';
 
 /** Records the nodes' labels and taints, for saves and for a Node that is deleted and registers again. */
 export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
-  const marks = membersOf(plan, 'node').map(({ name, node = {} }) => [name, node]);
+  const marks = membersOf(plan, 'node').map((member) => [member.name, marksOf(plan, member)]);
   await writeFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
 }
 

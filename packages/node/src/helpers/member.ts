@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import {
   type ComponentContext,
   type ComponentOptions,
@@ -8,9 +9,12 @@ import {
 import { dns } from '@kubelab/dns/member';
 import { ingress } from '@kubelab/ingress/member';
 import { kubeProxy } from '@kubelab/kube-proxy/member';
+import { PodBoundHelper } from './pod-bound.ts';
 
 const BACKOFF_MIN_MS = 1000;
 const BACKOFF_MAX_MS = 30_000;
+/** The readiness probe of kindnet's pods checks this port. */
+const POLICIES_PORT = 10_247;
 
 const flagOf = (name: string) =>
   ({
@@ -21,6 +25,12 @@ const flagOf = (name: string) =>
   }) as const;
 
 const flags = {
+  'pod-bound': {
+    type: 'boolean',
+    default: false,
+    description: 'run kube-proxy, DNS and network policies only while the node has their pods',
+  },
+  ingress: { type: 'boolean', default: true, description: 'run the ingress controller' },
   'kube-proxy-arg': flagOf('kube-proxy'),
   'dns-arg': flagOf('dns'),
   'ingress-arg': flagOf('ingress'),
@@ -35,19 +45,65 @@ export const helpers: ComponentOptions<typeof flags> = {
   summary: "Runs a node's kube-proxy, DNS and ingress in one process.",
   flags,
   async start(context) {
+    const { flags } = context;
     await Promise.all([
-      startHelper(kubeProxy, context.flags['kube-proxy-arg'], context),
-      startHelper(dns, context.flags['dns-arg'], context),
-      startHelper(ingress, context.flags['ingress-arg'], context),
+      ...(flags['pod-bound']
+        ? [followPods(context)]
+        : [
+            startHelper(kubeProxy, flags['kube-proxy-arg'], context),
+            startHelper(dns, flags['dns-arg'], context),
+          ]),
+      ...(flags.ingress ? [startHelper(ingress, flags['ingress-arg'], context)] : []),
     ]);
   },
 };
+
+type Context = ComponentContext<typeof flags>;
+
+/** Runs each helper for the pods that represent it. kindnet's pods represent the enforcement of NetworkPolicies. */
+async function followPods(context: Context): Promise<void> {
+  const { builtInPods, networkPolicies } = await import('@kubelab/kube-proxy');
+  const { 'kube-proxy-arg': proxyWords, 'dns-arg': dnsWords } = context.flags;
+  const bound = <S extends FlagSpecs>(helper: ComponentOptions<S>, words: readonly string[]) =>
+    new PodBoundHelper((signal) => runHelper(helper, words, { ...context, signal }));
+  const byContainer = Object.entries({
+    coredns: bound(dns, dnsWords),
+    'kube-proxy': bound(kubeProxy, [...proxyWords, 'network-policies=false']),
+    'kindnet-cni': bound(networkPolicies, [...proxyWords, `secure-port=${POLICIES_PORT}`]),
+  });
+  for (const [, helper] of byContainer) context.onStop(() => helper.stop());
+  const watcher = builtInPods((pods) => {
+    for (const [name, helper] of byContainer)
+      helper.follow(pods.filter(({ container }) => container === name).map(({ uid }) => uid));
+  });
+  await startHelper(watcher, proxyWords, context);
+}
+
+/** Runs a helper until the signal is aborted. */
+async function runHelper<S extends FlagSpecs>(
+  helper: ComponentOptions<S>,
+  words: readonly string[],
+  context: Context,
+): Promise<void> {
+  const { signal } = context;
+  const log = createLogger(helper.name);
+  log.info('starting for a new pod');
+  let stop: (() => unknown) | undefined;
+  try {
+    await startHelper(helper, words, { ...context, onStop: (given) => void (stop = given) });
+    if (!signal.aborted) await once(signal, 'abort');
+    await stop?.();
+  } catch (err) {
+    if (!signal.aborted || stop !== undefined) log.error('stop failed', { err });
+  }
+  log.info('stopped');
+}
 
 /** Retries a helper that cannot start, for example because a pod uses its port. The other helpers keep running. */
 async function startHelper<S extends FlagSpecs>(
   helper: ComponentOptions<S>,
   words: readonly string[],
-  { clock, random, env, fatal, signal, onStop }: ComponentContext<typeof flags>,
+  { clock, random, env, fatal, signal, onStop }: Context,
 ): Promise<void> {
   const log = createLogger(helper.name);
   const argv = words.map((word) => `--${word}`);

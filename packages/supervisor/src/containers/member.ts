@@ -8,7 +8,7 @@ import { keepMarks } from '../cluster/nodes.ts';
 import { MemberPods } from '../cluster/member-pods.ts';
 import { labControl } from '../control/lab-control.ts';
 import { serveControl } from '../control/serve.ts';
-import { podsOfMember } from '../core/member-pods.ts';
+import { kindControlPlanes, podsOfMember } from '../core/member-pods.ts';
 
 const flags = {
   ...images.flags,
@@ -57,9 +57,11 @@ function showMembers(lab: ContainerLab, server: string, { flags, clock, log, onS
   const watch = watchContainers(lab, flags['host-routes'], clock, log);
   const read = async () => {
     const members = (await watch.read()).toSorted((a, b) => (a.member < b.member ? -1 : 1));
+    const hasKindObjects = members.some(({ command }) => command.includes('--pod-bound-helpers=true'));
+    const kindNodes = hasKindObjects ? kindControlPlanes(members.map(shownMember)) : undefined;
     return {
       server,
-      wanted: members.flatMap((each) => podsOfMember(shownMember(each), () => each.command)),
+      wanted: members.flatMap((each) => podsOfMember(shownMember(each), () => each.command, kindNodes)),
       processes: members.map(({ member, state, pid, restarts, exitCode }) => ({
         name: member,
         state: state === 'restarting' ? ('waiting' as const) : state,

@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { isMemberPod, isMirrorPod, type Pod } from '@kubelab/api';
-import { type Allocator, type DriverName, planLab } from '@kubelab/lab/plan';
+import { type Allocator, type DriverName, type LabRequest, planLab } from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 import {
   hasStateChanged,
   isSamePod,
+  memberOfPod,
   memberPods,
   type MemberPodStatus,
   memberPodStatus,
 } from './member-pods.ts';
 
-function planned(driver: DriverName) {
+function planned(driver: DriverName, more: Partial<LabRequest> = {}) {
   let port = 20_000;
   const next = () => port++;
   const allocate: Allocator = {
@@ -22,7 +23,7 @@ function planned(driver: DriverName) {
     subnet: () => 7,
   };
   const size = { nodes: 2, etcd: 1, apiservers: 1, nodeCpu: '4', nodeMemory: '4Gi' };
-  return planLab({ name: 'lab', driver, timings: 'lab', ...size }, allocate);
+  return planLab({ name: 'lab', driver, timings: 'lab', ...size, ...more }, allocate);
 }
 
 const podsOf = (driver: DriverName) => memberPods(planned(driver), (member) => `/lab/${member}`);
@@ -43,6 +44,21 @@ suite('pods that represent members', () => {
     assert.equal(podsOf('hollow').length, 4);
     const dns = podsOf('netns').find(({ pod }) => pod.metadata.name === 'dns-node-1');
     assert.deepEqual(dns?.pod.metadata.labels, { 'k8s-app': 'kube-dns' });
+  });
+
+  test("in a kind cluster the control plane's pods have kubeadm's names, and nodes have no mirror pods", () => {
+    const nodeSettings = [{ name: 'a-worker' }, { name: 'a-control-plane' }];
+    const plan = planned('netns', { kindAddons: [], nodeSettings });
+    assert.deepEqual(
+      memberPods(plan, String)
+        .map(({ pod }) => pod.metadata.name)
+        .toSorted(),
+      ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].map(
+        (name) => `${name}-a-control-plane`,
+      ),
+    );
+    assert.equal(memberOfPod(plan.members, 'kube-scheduler-a-control-plane')?.member.name, 'scheduler-1');
+    assert.equal(memberOfPod(plan.members, 'coredns-a-worker')?.component, 'dns');
   });
 
   test('node components name their node, and control plane pods name a node that has no Node object', () => {

@@ -5,7 +5,7 @@
  */
 import { rfc3339 } from '@kubelab/component-base';
 import type { ShownMember } from '@kubelab/lab';
-import { describeLab, type LabPlan, memberCommand, type MemberKind } from '@kubelab/lab/plan';
+import { describeLab, hasKindObjects, type LabPlan, memberCommand, type MemberKind } from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 
 /** The scheduler name of these pods, which also selects them. It is copied from `@kubelab/api`, which the supervisor does not load. */
@@ -94,15 +94,32 @@ export interface WantedPod {
 /** The pods for the members of this plan. A hollow node has neither a kube-proxy nor DNS. */
 export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {
   const { members, hasPodNetwork, keepsPodsWithoutNode } = describeLab(plan);
+  const kindNodes = hasKindObjects(plan) ? kindControlPlanes(plan.members) : undefined;
   return plan.members.flatMap((member, i) => {
     const isShown = member.kind === 'node' ? hasPodNetwork : keepsPodsWithoutNode;
     if (!isShown || members[i]?.runsAs === 'static-pod') return [];
     const paths = { config: configOf(member.name), data: `data/${member.name}` };
-    return podsOfMember(member, () => memberCommand(plan, member, paths));
+    return podsOfMember(member, () => memberCommand(plan, member, paths), kindNodes);
   });
 }
 
-export function podsOfMember(member: ShownMember, command: () => readonly string[]): WantedPod[] {
+/** The names of the nodes that kind would run the control plane on, in order. */
+export function kindControlPlanes(members: readonly ShownMember[]): string[] {
+  return members
+    .flatMap(({ kind, name }) => (kind === 'node' && /-control-plane\d*$/.test(name) ? [name] : []))
+    .toSorted();
+}
+
+/**
+ * `kindNodes` is only given for a kind cluster. There, the control plane's pods are named after these nodes, as with kubeadm, and a node's
+ * components have ordinary pods instead of mirror pods.
+ */
+export function podsOfMember(
+  member: ShownMember,
+  command: () => readonly string[],
+  kindNodes?: readonly string[],
+): WantedPod[] {
+  if (kindNodes !== undefined && member.kind === 'node') return [];
   return (PARTS[member.kind] ?? []).map(({ component, labels }) => {
     // A node chooses the flags of its processes itself, so only the component's name is shown.
     const words = member.kind === 'node' ? [component] : command();
@@ -112,7 +129,7 @@ export function podsOfMember(member: ShownMember, command: () => readonly string
       member,
       pod: {
         metadata: {
-          name: podNameOf(component, member),
+          name: podNameOf(component, member, kindNodes),
           namespace: 'kube-system',
           labels,
           annotations: {
@@ -135,18 +152,30 @@ export function podsOfMember(member: ShownMember, command: () => readonly string
   });
 }
 
-function podNameOf(component: string, { kind, name, index }: ShownMember): string {
-  return `${component}-${kind === 'node' ? name : index}`;
+function podNameOf(
+  component: string,
+  { kind, name, index }: ShownMember,
+  kindNodes: readonly string[] = [],
+): string {
+  return `${component}-${kind === 'node' ? name : (kindNodes[index - 1] ?? index)}`;
 }
+
+/** An API server asks for the log of a kind cluster's built-in container as `<container>-<node>`. These log under other names. */
+const LOG_NAMES = Object.entries({ coredns: 'dns', 'kindnet-cni': 'network-policies' });
 
 /** Finds the member that a pod represents. For a node, it also returns which component the pod is. */
 export function memberOfPod<M extends ShownMember>(
   members: readonly M[],
   podName: string,
 ): { readonly member: M; readonly component: string | undefined } | undefined {
+  const kindNodes = kindControlPlanes(members);
   for (const member of members) {
-    const part = PARTS[member.kind]?.find(({ component }) => podNameOf(component, member) === podName);
+    const part = PARTS[member.kind]?.find(({ component }) =>
+      [podNameOf(component, member), podNameOf(component, member, kindNodes)].includes(podName),
+    );
     if (part !== undefined) return { member, component: member.kind === 'node' ? part.component : undefined };
+    const builtIn = LOG_NAMES.find(([container]) => `${container}-${member.name}` === podName);
+    if (builtIn !== undefined) return { member, component: builtIn[1] };
   }
   return undefined;
 }

@@ -1,11 +1,20 @@
 /** Turns kind's configuration, flags and environment into the configuration of a lab. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
-import { DRIVER_NAMES, type DriverName, type LabConfig } from '@kubelab/lab/plan';
+import {
+  DRIVER_NAMES,
+  type DriverName,
+  KIND_EXTRAS,
+  KIND_WORKLOADS,
+  type KindAddon,
+  type LabConfig,
+} from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
+import { cannotSkip } from '../../core/kind-config.ts';
 import { CONTROL_PLANE } from '../../core/node-settings.ts';
 import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './names.ts';
 
 export const DRIVER_VARIABLE = 'KUBELAB_KIND_DRIVER';
+const EXTRAS_VARIABLE = 'KUBELAB_KIND_EXTRAS';
 const API_VERSION = 'kind.x-k8s.io/v1alpha4';
 /** The configuration that kind uses without `--config`. */
 export const DEFAULT_CONFIG = `{kind: Cluster, apiVersion: ${API_VERSION}}`;
@@ -59,10 +68,26 @@ export function clusterConfig(
     light: driver === 'hollow',
     // Tests that were written for kind do not expect a busy node to lose its pods within seconds.
     timings: 'kubernetes',
+    kindAddons: addonsOf(file, env),
     nodes: nodes.map((node, index) => ({ ...node, name: node.name ?? names[index] })),
-    notices,
+    notices: notices.filter((notice) => !file.skippedPhases?.map(cannotSkip).includes(notice)),
   };
   return { cluster, config };
+}
+
+function addonsOf({ skippedPhases = [], cni }: LabConfig, env: Environment): KindAddon[] {
+  const extras = (env[EXTRAS_VARIABLE]?.match(/[^\s,]+/g) ?? []).map((name) => {
+    const extra = KIND_EXTRAS.find((each) => each === name);
+    if (extra === undefined)
+      throw new Error(`invalid ${EXTRAS_VARIABLE} "${name}": use any of ${KIND_EXTRAS.join(', ')}`);
+    return extra;
+  });
+  const isSkipped = (name: string) =>
+    skippedPhases.includes('addon') || skippedPhases.includes(`addon/${name}`);
+  return [
+    ...KIND_WORKLOADS.filter((name) => (name === 'kindnet' ? cni !== 'none' : !isSkipped(name))),
+    ...extras,
+  ];
 }
 
 function driverOf(env: Environment, notices: string[]): DriverName | undefined {

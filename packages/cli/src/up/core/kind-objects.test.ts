@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ConfigMap, DaemonSet } from '@kubelab/api';
+import {
+  type Allocator,
+  type LabPlan,
+  type LabRequest,
+  marksOf,
+  marksPatch,
+  memberCommand,
+  membersOf,
+  planLab,
+} from '@kubelab/lab/plan';
+import { parse, parseAllDocuments } from 'yaml';
+import { readKindConfig } from '../../core/kind-config.ts';
+import { clusterConfig } from '../../kind/core/cluster-config.ts';
+import { kindObjects } from './kind-objects.ts';
+
+const CONTROL_PLANE = { labels: { 'node-role.kubernetes.io/control-plane': '' } };
+const allocate: Allocator = {
+  port: () => 20_000,
+  apiPort: () => 6443,
+  pagePort: () => 8000,
+  webPorts: () => ({ web: 6080, webTls: 6043 }),
+  subnet: () => 1,
+};
+
+function planned(more: Partial<LabRequest> = {}, extras = ''): LabPlan {
+  const nodes = more.nodeSettings ?? [CONTROL_PLANE, {}];
+  const { config } = clusterConfig(
+    { nodes, cni: more.cni, notices: [] },
+    { name: 'a' },
+    { KUBELAB_KIND_EXTRAS: extras },
+  );
+  const size = { nodes: nodes.length, etcd: 1, apiservers: 1, nodeCpu: '1', nodeMemory: '1Gi' };
+  const request = { name: 'kind-a', kindCluster: 'a', driver: 'netns', timings: 'lab', ...size } as const;
+  return planLab(
+    { ...request, kindAddons: config.kindAddons, ...more, nodeSettings: config.nodes },
+    allocate,
+  );
+}
+
+function flagsOf(plan: LabPlan): string[] {
+  const words = plan.members.flatMap((member) => memberCommand(plan, member, { config: 'c', data: 'd' }));
+  const chosen = words.filter((word) => /^--(built-in|kind-|gateway|load-bal|ingress|pod-bound)/.test(word));
+  return [...new Set(chosen.map((word) => word.replace(/=\d.*/, '')))].toSorted();
+}
+
+test("kubeadm-config has the cluster's networks in the form that Calico searches for", () => {
+  const plan = planned({ ipFamily: 'dual', network: { podSubnet: '10.7.0.0/16,fd00:7::/56' } });
+  const found = kindObjects(plan).find(({ object }) => object.metadata.name === 'kubeadm-config');
+  const text = (found?.object as ConfigMap | undefined)?.data?.['ClusterConfiguration'] ?? '';
+  assert.equal(/podSubnet: (.*)/.exec(text)?.[1], '10.7.0.0/16,fd00:7::/56');
+  assert.equal((parse(text) as { clusterName: string }).clusterName, 'a');
+});
+
+test('a cluster without the default CNI plugin has no kindnet', () => {
+  const names = (plan: LabPlan) =>
+    kindObjects(plan).flatMap(({ type, object }) =>
+      type.kind === 'DaemonSet' ? [object.metadata.name] : [],
+    );
+  assert.deepEqual(names(planned()), ['kube-proxy', 'kindnet']);
+  assert.deepEqual(names(planned({ cni: 'none' })), ['kube-proxy']);
+});
+
+test("kubelab's extras are off unless they are requested, and stay on in the clusters of earlier versions", () => {
+  const kind = ['--kind-addons=true', '--pod-bound-helpers=true'];
+  const extras = ['--gateway-api=true', '--load-balancer-range'];
+  assert.deepEqual(flagsOf(planned()), ['--built-in-metrics-api=false', '--ingress=false', ...kind]);
+  assert.deepEqual(flagsOf(planned({}, 'ingress, load-balancer,metrics')), [...kind, ...extras].toSorted());
+  assert.deepEqual(flagsOf(planned({ kindAddons: undefined })), extras);
+  assert.throws(() => planned({}, 'dns'), /invalid KUBELAB_KIND_EXTRAS "dns": use any of ingress, /);
+});
+
+test("nodes get kind's provider ID and labels", () => {
+  const patches = (plan: LabPlan) =>
+    membersOf(plan, 'node').map((member) => {
+      const patch = marksPatch({ metadata: { name: member.name }, spec: {} }, marksOf(plan, member));
+      const { metadata, spec } = patch as { metadata: { labels: object }; spec?: { providerID: string } };
+      return [spec?.providerID, ...Object.keys(metadata.labels).map((label) => label.split('/')[1])];
+    });
+  assert.deepEqual(patches(planned()), [
+    ['kind://docker/a/a-control-plane', 'exclude-from-external-load-balancers', 'control-plane'],
+    ['kind://docker/a/a-worker'],
+  ]);
+  assert.deepEqual(patches(planned({ nodeSettings: [CONTROL_PLANE] })), [
+    ['kind://docker/a/a-control-plane', 'control-plane'],
+  ]);
+  assert.deepEqual(patches(planned({ kindAddons: undefined }))[1], [undefined, 'worker']);
+});
+
+test('kubeProxyMode none leaves out kube-proxy without a warning', () => {
+  const documents = (text: string) => parseAllDocuments(text).map((each) => each.toJS() as unknown);
+  const { config } = clusterConfig(
+    readKindConfig({ networking: { kubeProxyMode: 'none' } }, 'f', documents),
+    {},
+    {},
+  );
+  assert.deepEqual([config.kindAddons, config.notices], [['coredns', 'kindnet'], []]);
+});
+
+test("kube-proxy's probe follows its health address", () => {
+  const plan = planned({
+    nodeSettings: [{ ...CONTROL_PLANE, kubeProxyArgs: { 'healthz-bind-address': '[::1]:99' } }],
+  });
+  const found = kindObjects(plan).find(({ type }) => type.kind === 'DaemonSet')?.object as DaemonSet;
+  assert.deepEqual(found.spec.template.spec?.containers[0]?.readinessProbe?.httpGet, {
+    host: '::1',
+    port: 99,
+    path: '/healthz',
+  });
+});

@@ -1,0 +1,105 @@
+/**
+ * kind's workloads in `kube-system`. The ordinary controllers, the scheduler and the kubelets manage their pods. On a real node, such a
+ * pod holds a placeholder container, the node runs the built-in component for it, and the readiness probe checks that component. Pure.
+ */
+import {
+  BUILT_IN_CONTAINER,
+  type DaemonSet,
+  type Deployment,
+  type NewObject,
+  type PodSpec,
+  type Probe,
+} from '@kubelab/api';
+
+export const NAMESPACE = 'kube-system';
+export const DNS_LABELS = { 'k8s-app': 'kube-dns' };
+/** API servers put this label on the objects of every cluster. Exports leave such objects out. */
+export const BOOTSTRAPPED = { 'kubernetes.io/bootstrapping': 'true' };
+
+const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
+type Labels = Readonly<Record<string, string>>;
+
+export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment> {
+  const onControlPlane = { matchExpressions: [{ key: CONTROL_PLANE, operator: 'Exists' }] };
+  const spec = podSpec('coredns', 'coredns', { scheme: 'HTTPS', port: 9153, path: '/readyz' });
+  return {
+    metadata: { namespace: NAMESPACE, name: 'coredns', labels: { ...DNS_LABELS, ...BOOTSTRAPPED } },
+    spec: {
+      replicas: 2,
+      selector: { matchLabels: DNS_LABELS },
+      strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } },
+      template: template(DNS_LABELS, {
+        ...spec,
+        // The server listens on the node's address. That of a hollow node is a loopback address, which cannot be an endpoint.
+        hostNetwork: hasPodNetwork,
+        dnsPolicy: 'Default',
+        priorityClassName: 'system-cluster-critical',
+        tolerations: [
+          { key: 'CriticalAddonsOnly', operator: 'Exists' },
+          { key: CONTROL_PLANE, effect: 'NoSchedule' },
+        ],
+        // kind starts CoreDNS before the workers join, so tests expect DNS to survive the loss of a worker.
+        affinity: {
+          nodeAffinity: {
+            preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: onControlPlane }],
+          },
+        },
+      }),
+    },
+  };
+}
+
+/** `healthAddress` is kube-proxy's `--healthz-bind-address`. */
+export function kubeProxyDaemonSet(healthAddress: string): NewObject<DaemonSet> {
+  const labels = { 'k8s-app': 'kube-proxy' };
+  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(healthAddress) ?? [];
+  const httpGet = { host: /^[0.:]*$/.test(host) ? undefined : host, port: Number(port), path: '/healthz' };
+  return daemonSet(labels, labels, podSpec('kube-proxy', 'kube-proxy', httpGet));
+}
+
+export function kindnetDaemonSet(): NewObject<DaemonSet> {
+  const spec = podSpec('kindnet', 'kindnet-cni', { scheme: 'HTTPS', port: 10_247, path: '/readyz' });
+  return daemonSet({ tier: 'node', app: 'kindnet', 'k8s-app': 'kindnet' }, { app: 'kindnet' }, spec);
+}
+
+function daemonSet(labels: Labels, matchLabels: Labels, spec: PodSpec): NewObject<DaemonSet> {
+  return {
+    metadata: { namespace: NAMESPACE, name: spec.serviceAccountName, labels: { ...labels, ...BOOTSTRAPPED } },
+    spec: {
+      selector: { matchLabels },
+      template: template(labels, {
+        ...spec,
+        hostNetwork: true,
+        priorityClassName: 'system-node-critical',
+        tolerations: [{ operator: 'Exists' }],
+      }),
+    },
+  };
+}
+
+function template(labels: Labels, spec: PodSpec) {
+  return {
+    metadata: { labels, annotations: { [BUILT_IN_CONTAINER]: spec.containers[0]?.name ?? '' } },
+    spec,
+  };
+}
+
+function podSpec(name: string, container: string, httpGet: Probe['httpGet']): PodSpec {
+  return {
+    serviceAccountName: name,
+    automountServiceAccountToken: false,
+    nodeSelector: { 'kubernetes.io/os': 'linux' },
+    containers: [
+      {
+        name: container,
+        // No registry can have this name.
+        image: `kubelab.invalid/${name}:built-in`,
+        // Scripts append flags to these lists with JSON patches.
+        command: [name],
+        args: ['--v=0'],
+        // A closed port fails at once. The timeout is long, so that a busy node does not lose its DNS endpoint.
+        readinessProbe: { httpGet, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 1 },
+      },
+    ],
+  };
+}

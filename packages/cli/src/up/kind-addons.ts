@@ -1,0 +1,101 @@
+/** Installs the objects of a kind cluster, and reads the state of its add-ons. */
+import {
+  DaemonSet,
+  Deployment,
+  getCondition,
+  ignoring,
+  isPodReady,
+  isPodTerminal,
+  Namespace,
+  Pod,
+} from '@kubelab/api';
+import { builtInContainer } from '@kubelab/api/pods';
+import type { KubeClient } from '@kubelab/client';
+import type { DriverLab } from '@kubelab/lab';
+import { balancerOf, inside } from '@kubelab/lab/plan';
+import { adminClient } from '../cluster/clients.ts';
+import { writeClusterInfo } from '../join/join-objects.ts';
+import { kindObjects } from './core/kind-objects.ts';
+import { NAMESPACE } from './core/kind-workloads.ts';
+import { dnsReady, until, type Waiter, WaitTimeout } from './wait-ready.ts';
+
+/** An annotation of kube-system. Objects that a user deletes afterwards are not created again. */
+const INSTALLED = 'kubelab.dev/kind-addons-installed';
+const CONTROL_PLANE = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+const PODS_MS = 60_000;
+
+/**
+ * Installs the add-ons of a new cluster and waits for their pods. In an existing cluster it waits for the DNS servers that have a pod.
+ * Like kind, it does not fail if the cluster's configuration keeps the pods from starting.
+ */
+export async function kindAddonsReady(waiter: Waiter, skip: (reason: string) => void): Promise<void> {
+  const { lab } = waiter;
+  using client = await adminClient(lab);
+  let isNew = false;
+  await until('the add-ons to be installed', waiter, async () => {
+    const { metadata } = await client.get(Namespace, { name: NAMESPACE });
+    if (metadata.annotations?.[INSTALLED] !== undefined) return undefined;
+    isNew = true;
+    await install(client, lab);
+    return undefined;
+  });
+  // Without a CNI plugin the nodes are NotReady, and CoreDNS stays Pending.
+  if (lab.plan.cni === 'none') return;
+  const patient = { ...waiter, waitMs: Math.min(waiter.waitMs, PODS_MS) };
+  const ready = isNew
+    ? until('the pods in kube-system', patient, () => missingPods(client))
+    : dnsReady(patient, await dnsNodes(client));
+  await ready.catch((error: unknown) => {
+    if (!(error instanceof WaitTimeout)) throw error;
+    skip(`The cluster is running, but ${error.message}`);
+  });
+}
+
+async function install(client: KubeClient, lab: DriverLab): Promise<void> {
+  // An earlier attempt may have created some objects. For a Service with an address, `create` would not report AlreadyExists.
+  for (const { type, object } of kindObjects(lab.plan)) {
+    const { namespace, name = '' } = object.metadata;
+    if ((await client.get(type, { namespace, name }).catch(ignoring('NotFound'))) === undefined)
+      await client.create(type, object);
+  }
+  // As in kind, this is the address that works from within the cluster.
+  await writeClusterInfo(client, lab, inside(balancerOf(lab.plan), 'rest'));
+  const patch = { metadata: { annotations: { [INSTALLED]: 'true' } } };
+  await client.patch(Namespace, { name: NAMESPACE }, patch, { type: 'merge' });
+}
+
+/** Says which pods are not Ready yet. It does not wait for pods that no node accepts. */
+async function missingPods(client: KubeClient): Promise<string | undefined> {
+  const scope = { namespace: NAMESPACE };
+  const [pods, deployments, daemonSets] = await Promise.all([
+    client.list(Pod, scope),
+    client.list(Deployment, scope),
+    client.list(DaemonSet, scope),
+  ]);
+  const isUnschedulable = pods.items.some(
+    ({ status }) => getCondition(status?.conditions, 'PodScheduled')?.reason === 'Unschedulable',
+  );
+  const missing = [
+    ...daemonSets.items.filter(
+      ({ status }) =>
+        status?.observedGeneration === undefined ||
+        (status.numberAvailable ?? 0) < status.desiredNumberScheduled,
+    ),
+    ...deployments.items.filter(
+      ({ spec, status }) => !isUnschedulable && status?.availableReplicas !== spec.replicas,
+    ),
+  ].map(({ metadata }) => metadata.name);
+  const isShown = (component: string) =>
+    pods.items.some((pod) => pod.metadata.labels?.['component'] === component && isPodReady(pod));
+  missing.push(...CONTROL_PLANE.filter((component) => !isShown(component)));
+  return missing.length === 0 ? undefined : `waiting for ${missing.join(', ')}`;
+}
+
+async function dnsNodes(client: KubeClient): Promise<string[]> {
+  const { items } = await client.list(Pod, { namespace: NAMESPACE });
+  return items.flatMap((pod) =>
+    builtInContainer(pod) === 'coredns' && pod.spec.hostNetwork === true && !isPodTerminal(pod)
+      ? (pod.spec.nodeName ?? [])
+      : [],
+  );
+}

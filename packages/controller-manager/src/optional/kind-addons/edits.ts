@@ -1,0 +1,54 @@
+/** Finds edits of a kind cluster's add-ons that kubelab's built-in components do not follow. Each result is an event message. Pure. */
+import {
+  BUILT_IN_CONTAINER,
+  builtInContainer,
+  type ConfigMap,
+  type DaemonSet,
+  semanticEqual,
+} from '@kubelab/api';
+import type { DeepReadonly } from '@kubelab/client';
+
+type Template = DeepReadonly<DaemonSet['spec']['template']>;
+
+/** These fields configure the container's program, or limit it. */
+const PROGRAM_FIELDS = [
+  'image',
+  'command',
+  'args',
+  'env',
+  'envFrom',
+  'volumeMounts',
+  'resources',
+  'securityContext',
+] as const;
+
+export function ignoredTemplateEdit(before: Template, after: Template): string | undefined {
+  const name = builtInContainer({ metadata: { ...after.metadata, namespace: 'kube-system' } });
+  const [old, current] = [before, after].map(({ spec }) =>
+    spec?.containers.find((each) => each.name === name),
+  );
+  if (old === undefined || current === undefined) return undefined;
+  const changed = PROGRAM_FIELDS.filter((field) => !semanticEqual(old[field], current[field]));
+  if (changed.length === 0) return undefined;
+  return (
+    `The change to ${changed.join(', ')} of container ${name} has no effect, because kubelab runs its built-in component instead. ` +
+    `To run your own image, remove the annotation ${BUILT_IN_CONTAINER} from the pod template.`
+  );
+}
+
+const REASONS: ReadonlyMap<string, string> = new Map([
+  ['kube-proxy', 'the built-in kube-proxy is configured when the cluster is created'],
+  ['kubeadm-config', 'kubelab does not use kubeadm'],
+  // On other nodes, the DNS server reports the parts of a Corefile that it does not support.
+  ['coredns', 'hollow nodes run no DNS server'],
+]);
+
+export function ignoredConfigEdit(
+  before: DeepReadonly<ConfigMap>,
+  { metadata: { name }, data }: DeepReadonly<ConfigMap>,
+  isHollow: () => boolean,
+): string | undefined {
+  const reason = REASONS.get(name);
+  if (reason === undefined || semanticEqual(before.data, data)) return undefined;
+  return name === 'coredns' && !isHollow() ? undefined : `The change has no effect, because ${reason}.`;
+}

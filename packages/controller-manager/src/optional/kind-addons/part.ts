@@ -1,0 +1,46 @@
+/**
+ * Add-on edit reporter — records a Warning event if an edit of a kind cluster's add-ons has no effect.
+ * Reads: deployments, daemonsets, nodes, kube-system's configmaps (cache). Writes: events.
+ */
+import { ConfigMap, DaemonSet, Deployment, Node } from '@kubelab/api';
+import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
+import type { Registration } from '../../registration.ts';
+import { ignoredConfigEdit, ignoredTemplateEdit } from './edits.ts';
+
+const NAMESPACE = 'kube-system';
+type Workload = DeepReadonly<DaemonSet | Deployment>;
+
+export const kindAddons: readonly Registration[] = [
+  {
+    name: 'addon-edit-reporter',
+    // It only records events, which this account may do.
+    account: 'daemon-set-controller',
+    make: (deps, { flags }) => (flags['kind-addons'] ? addonEditReporter(deps) : undefined),
+  },
+];
+
+function addonEditReporter({ informers, events }: ControllerDeps): ControllerSpec {
+  const nodes = informers.of(Node);
+  const isHollow = () =>
+    nodes.list().every(({ status }) => status?.nodeInfo?.containerRuntimeVersion.startsWith('hollow:'));
+  const warn = (object: DeepReadonly<ConfigMap> | Workload, message: string | undefined) => {
+    if (message !== undefined) events.event(object, 'Warning', 'EditHasNoEffect', message);
+  };
+  const onUpdate = (before: Workload, after: Workload) => {
+    if (after.metadata.namespace === NAMESPACE)
+      warn(after, ignoredTemplateEdit(before.spec.template, after.spec.template));
+  };
+  return {
+    name: 'addon-edit-reporter',
+    workers: 1,
+    // An event describes one edit and not a state, so there is nothing to queue or to reconcile.
+    watch() {
+      informers.of(Deployment).addHandler({ onUpdate });
+      informers.of(DaemonSet).addHandler({ onUpdate });
+      informers
+        .filtered(ConfigMap, { namespace: NAMESPACE })
+        .addHandler({ onUpdate: (before, after) => warn(after, ignoredConfigEdit(before, after, isHollow)) });
+    },
+    reconcile: () => Promise.resolve(done),
+  };
+}

@@ -1,0 +1,46 @@
+import { builtInContainer, isPodTerminal, Pod } from '@kubelab/api';
+import { createClient, createInformerFactory, loadKubeconfig } from '@kubelab/client';
+import type { ComponentOptions } from '@kubelab/component-base';
+import { flags } from './flags.ts';
+
+/** A pod that represents a built-in component of this node, which is identified by the name of its container. */
+export interface BuiltInPod {
+  readonly uid: string;
+  readonly container: string;
+}
+
+/** Reports the node's built-in pods whenever one changes. It takes kube-proxy's flags, whose identity may watch pods. */
+export function builtInPods(onPods: (pods: readonly BuiltInPod[]) => void): ComponentOptions<typeof flags> {
+  return {
+    name: 'built-in-pods',
+    summary: "Watches the pods that represent this node's kube-proxy, DNS and network policies.",
+    flags,
+    async start({ flags, log, clock, random, signal, onStop }) {
+      const config = await loadKubeconfig(flags.kubeconfig, {
+        servers: flags.master,
+        userAgent: 'kube-proxy',
+      });
+      const client = createClient({ ...config, spreads: true }, { clock, log, random });
+      onStop(() => client.close({ isFinal: true }));
+      const informers = createInformerFactory(client, { clock, log, random });
+      const pods = informers.filtered(Pod, {
+        namespace: 'kube-system',
+        fieldSelector: `spec.nodeName=${flags['hostname-override']}`,
+      });
+      // A terminating pod still counts, because clients may use it until it is removed from the endpoints.
+      const report = () =>
+        onPods(
+          pods.list().flatMap((pod) => {
+            const container = builtInContainer(pod);
+            return container === undefined || isPodTerminal(pod)
+              ? []
+              : [{ uid: pod.metadata.uid, container }];
+          }),
+        );
+      informers.start(signal);
+      await informers.waitForSync(signal);
+      pods.addHandler({ onAdd: report, onUpdate: report, onDelete: report });
+      report();
+    },
+  };
+}

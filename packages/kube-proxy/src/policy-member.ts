@@ -1,0 +1,28 @@
+import { createClient, createInformerFactory, loadKubeconfig, serveSecurely } from '@kubelab/client';
+import type { ComponentOptions } from '@kubelab/component-base';
+import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import { flags } from './flags.ts';
+import { policiesOf, settingsOf } from './member.ts';
+
+/** Enforces NetworkPolicies separately from kube-proxy, as kindnet does in a kind cluster. It takes kube-proxy's flags. */
+export const networkPolicies: ComponentOptions<typeof flags> = {
+  name: 'network-policies',
+  summary: 'Enforces NetworkPolicies for the pods of this node.',
+  flags,
+  async start({ flags, log, clock, random, signal, onStop }) {
+    const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent: 'kube-proxy' });
+    const client = createClient({ ...config, spreads: true }, { clock, log, random });
+    onStop(() => client.close({ isFinal: true }));
+    const createInformers = () => createInformerFactory(client, { clock, log, random });
+    const informers = createInformers();
+    const families = splitList(flags['service-cluster-ip-range']).map(ipFamilyOf);
+    const settings = await Promise.all(families.map((family) => settingsOf(family, flags)));
+    const deps = { informers, createInformers, nodeName: flags['hostname-override'], clock, log };
+    const policies = policiesOf(deps, settings, flags);
+    onStop(() => policies.stop());
+    informers.start(signal);
+    await informers.waitForSync(signal);
+    await policies.start(signal);
+    onStop(await serveSecurely({ name: 'network-policies', flags, client, clock, log, metrics: () => '' }));
+  },
+};

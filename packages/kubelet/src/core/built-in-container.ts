@@ -1,0 +1,16 @@
+import { builtInContainer } from '@kubelab/api/pods';
+import type { PodObject } from './types.ts';
+
+/**
+ * Replaces the program of a container that represents one of the node's built-in components with `image`, which only waits. Everything
+ * else applies as usual, so the pod's probes report the state of that component. Pure.
+ */
+export function withPlaceholder(pod: PodObject, image: string): PodObject {
+  const name = builtInContainer(pod);
+  if (name === undefined) return pod;
+  const placeholder = { image, imagePullPolicy: 'Never', command: undefined, args: undefined };
+  const containers = pod.spec.containers.map((each) =>
+    each.name === name ? { ...each, ...placeholder } : each,
+  );
+  return { ...pod, spec: { ...pod.spec, containers } };
+}

@@ -1,0 +1,24 @@
+/** The add-ons of a cluster that `kubelab kind` creates. Other labs have no such list, and always run all built-in components. Pure. */
+
+/** kind's workloads in `kube-system`. A node runs the built-in component for as long as it has a pod of the workload. */
+export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;
+/** What other labs have and kind lacks. `ingress` includes the Gateway API. */
+export const KIND_EXTRAS = ['ingress', 'load-balancer', 'metrics'] as const;
+
+export type KindWorkload = (typeof KIND_WORKLOADS)[number];
+export type KindExtra = (typeof KIND_EXTRAS)[number];
+export type KindAddon = KindExtra | KindWorkload;
+
+export interface KindAddons {
+  /** Absent in labs of `kubelab up`, and in kind clusters of earlier versions. */
+  readonly kindAddons?: readonly KindAddon[] | undefined;
+}
+
+/** Whether the lab has the objects of a kind cluster instead of kubelab's defaults. */
+export function hasKindObjects({ kindAddons }: KindAddons): boolean {
+  return kindAddons !== undefined;
+}
+
+export function hasExtra({ kindAddons }: KindAddons, extra: KindExtra): boolean {
+  return kindAddons?.includes(extra) ?? true;
+}
