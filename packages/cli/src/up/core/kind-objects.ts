@@ -30,12 +30,12 @@ import {
 } from './kind-workloads.ts';
 
 export interface KindObject {
-  readonly type: ResourceType<KubeObject>;
+  readonly type: ResourceType;
   readonly object: NewObject<KubeObject>;
 }
 
 function typed<T extends KubeObject>(type: ResourceType<T>, object: NewObject<T>): KindObject {
-  return { type, object } as KindObject;
+  return { type, object };
 }
 
 /** In the order of creation: a workload comes after its ServiceAccount. */
