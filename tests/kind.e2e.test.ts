@@ -66,3 +66,19 @@ test('a script that calls kind creates, uses and deletes a cluster', { timeout: 
     stderr: 'No kind clusters found.\n',
   });
 });
+
+test('kubeadm patches take effect, and -q names what is left', { timeout: 300_000 }, async () => {
+  await using caller = new KindCaller('hollow');
+  const patch =
+    '{kind: ClusterConfiguration, imageRepository: r.test, networking: {serviceSubnet: 10.50.0.0/16}}';
+  const created = await caller.run('kind -q create cluster --config -', {
+    env: { KIND_CLUSTER_NAME: ownName('patched') },
+    input: `${KIND_HEADER}networking: {kubeProxyMode: none}\nkubeadmConfigPatches: ['${patch}']`,
+  });
+  assert.equal(created.code, 0, created.stderr);
+  assert.match(created.stderr, /^WARNING: .*imageRepository of ClusterConfiguration is ignored.*\n$/);
+  assert.equal(
+    await caller.output('kubectl get service kubernetes -o jsonpath={.spec.clusterIP}'),
+    '10.50.0.1',
+  );
+});

@@ -27,14 +27,13 @@ export async function createCluster(
   const text = await configText(flags.config);
   requireKindFormat(yamlValue(text, source), source);
   const file = await configOfText(text, source);
-  const { cluster, config } = clusterConfig({ ...file, notices: [] }, flags, process.env);
+  const { cluster, config } = clusterConfig(file, flags, process.env);
   const folder = new LabFolder(labNameOf(cluster));
   // The lock also covers the cleanup after a failure, which must not delete a cluster that another command has created.
   await using _lock = await takeCreationLock(folder, tell);
   await requireNew(cluster, folder);
   const kubeconfig = kubeconfigTarget(flags.kubeconfig);
-  for (const notice of file.notices) notify(notice);
-  for (const notice of config.notices) tell(`WARNING: ${notice}`);
+  for (const notice of config.notices) (file.notices.includes(notice) ? warn : tell)(`WARNING: ${notice}`);
   tell(`Creating cluster "${cluster}" as kubelab lab "${folder.name}" ...`);
   const options = {
     name: folder.name,
