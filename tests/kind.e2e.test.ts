@@ -69,6 +69,7 @@ test('a script that calls kind creates, uses and deletes a cluster', { timeout: 
 
 test('kubeadm patches take effect, and -q names what is left', { timeout: 300_000 }, async () => {
   await using caller = new KindCaller('hollow');
+  await caller.output('kubelab kind --install bin');
   const patch =
     '{kind: ClusterConfiguration, imageRepository: r.test, networking: {serviceSubnet: 10.50.0.0/16}}';
   const created = await caller.run('kind -q create cluster --config -', {
