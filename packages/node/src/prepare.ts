@@ -39,7 +39,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   await makeWritable(log);
   // Each node has its own logs, which survive a restart.
   await mkdir(join(flags['data-dir'], 'log'), { recursive: true });
-  await run('mount', ['--bind', join(flags['data-dir'], 'log'), '/var/log']).catch((error: unknown) => {
+  await run('mount', ['--rbind', join(flags['data-dir'], 'log'), '/var/log']).catch((error: unknown) => {
     log.warn('could not give the node its own log folder', { err: errorMessage(error) });
   });
   // Volume drivers expect the kubelet's folder at its usual path.

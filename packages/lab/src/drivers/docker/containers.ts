@@ -218,7 +218,12 @@ export function sharedVolumeName(plan: LabPlan): string {
 
 /** Folders and ports of the machine that the configuration asks for. */
 function extras({ node }: MemberPlan, context: ContainerContext): string[] {
-  const mounts = bindMounts(node?.mounts ?? [], context);
+  // The node covers /var/log with a folder of its data, and takes the mounts in that folder along.
+  const placed = (node?.mounts ?? []).map((mount) => ({
+    ...mount,
+    containerPath: mount.containerPath.replace(/^\/var(?=\/log(\/|$))/, CONTAINER_PATHS.data),
+  }));
+  const mounts = bindMounts(placed, context);
   const ports = (node?.ports ?? []).flatMap((port) => [
     '--publish',
     `${port.listenAddress}:${port.hostPort}:${port.containerPort}/${port.protocol.toLowerCase()}`,

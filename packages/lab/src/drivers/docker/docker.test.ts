@@ -43,6 +43,14 @@ function spec(name: string, change: Partial<ContainerContext> = {}, lab = plan) 
 }
 
 suite('containers of a lab', () => {
+  test("a mount in /var/log is not hidden by the node's own log folder", () => {
+    const mounts = [
+      { hostPath: 'data/audit', isInLab: true, containerPath: '/var/log/audit', readOnly: false },
+    ];
+    const { words } = spec('node-1', {}, planLab({ ...request, nodeSettings: [{ mounts }] }, allocator));
+    assert.ok(words.includes('/labs/lab/data/audit:/var/lib/kubelab/log/audit'));
+  });
+
   test('only nodes are privileged on podman and rootless engines, and have no device rules there', () => {
     for (const engine of [{ isRootless: true }, { isPodman: true }]) {
       const { words } = spec('node-1', engine);
