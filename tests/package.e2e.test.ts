@@ -38,6 +38,11 @@ suite('the installed package', { timeout: 600_000 }, () => {
     assert.deepEqual([faults.map(({ members }) => members), history.last > 1], [[['node-1']], true]);
   });
 
+  test('the library loads without getBuiltinModule, which Node 18 lacks', async () => {
+    const script = "delete process.getBuiltinModule; console.log(typeof (await import('kubelab')).createLab)";
+    assert.equal((await run('node', ['--input-type=module', '-e', script])).trim(), 'function');
+  });
+
   test('its envtest programs run a cluster', async (t) => {
     const words = [`XDG_CACHE_HOME=${folder}/cache`, join('node_modules', '.bin', 'kubelab'), 'envtest'];
     const { admin } = await startEnvtest(t, (await run('env', [...words, '--controllers'])).trimEnd());

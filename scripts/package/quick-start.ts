@@ -36,9 +36,9 @@ export const tablesAsFiles: Plugin = {
 /** An `import` of one of Node's modules reads all of its exports, and Node loads further modules for some of them. */
 export const builtinsOnDemand: Plugin = {
   name: 'builtins-on-demand',
-  // The library runs in the user's Node, which may be too old to have `getBuiltinModule`.
-  renderChunk: (code, { fileName }) =>
-    fileName === 'index.js'
+  // The library runs in the user's Node, which may be too old to have `getBuiltinModule`. It shares one module with the commands.
+  renderChunk: (code, { fileName, moduleIds }) =>
+    fileName === 'index.js' || moduleIds.some((id) => id.endsWith('/cli/src/user-folders.ts'))
       ? null
       : code.replaceAll(
           /^import (?:([\w$]+),? )?(?:(\{[^}]*\}) )?from ("node:[\w/]+");$/gm,

@@ -1,8 +1,8 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, resolve as resolvePath } from 'node:path';
+import { rm } from 'node:fs/promises';
+import { resolve as resolvePath } from 'node:path';
+import { temporaryLabFolder } from '../user-folders.ts';
 import { COMMAND, LabRunner } from './processes.ts';
 import type { Lab, LabOptions, LabStatus } from './types.ts';
 
@@ -20,7 +20,7 @@ let watchesExit = false;
 /** Starts a lab, and resolves when its nodes are Ready and DNS responds. */
 export async function createLab(options: LabOptions = {}): Promise<Lab> {
   const name = options.name ?? `test-${randomBytes(4).toString('hex')}`;
-  const home = options.home ?? (await mkdtemp(join(tmpdir(), 'kubelab-')));
+  const home = options.home ?? (await temporaryLabFolder('kubelab-'));
   const runner = new LabRunner(name, home);
   const entry = { runner, record: options.record && resolvePath(options.record) };
   let isEnding = false;
