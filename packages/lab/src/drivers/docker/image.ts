@@ -34,7 +34,10 @@ let ensured: Promise<string> | undefined;
 
 /** Builds the members' image from this checkout if the engine does not have it yet, and returns its name with the tag. */
 export function ensureImage(tell: (line: string) => void): Promise<string> {
-  ensured ??= build(tell);
+  ensured ??= build(tell).catch((error: unknown) => {
+    ensured = undefined;
+    throw error;
+  });
   return ensured;
 }
 
