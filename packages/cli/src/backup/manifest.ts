@@ -38,6 +38,7 @@ const CONTROLLER_ANNOTATIONS = [
   'endpoints.kubernetes.io/last-change-trigger-time',
   'storage.kubelab.dev/classes-installed',
   'gateway.kubelab.dev/definitions-installed',
+  'kubelab.dev/kind-addons-installed',
 ];
 const PROTECTIONS = ['kubernetes.io/pvc-protection', 'kubernetes.io/pv-protection'];
 const JOB_LABELS = [
