@@ -85,6 +85,12 @@ export const PLAYS: readonly Play[] = [
     after: `kubectl get deployment web; ./kubelab down --name copy`,
   },
   { page: 'README.md', lab: { own: 'netns' } },
+  {
+    page: 'docs/automation.md',
+    lab: { own: 'netns' },
+    before: `node -e "import('${import.meta.dirname}/../support/test-image.ts').then((it) => it.writeTestImage('web.tar', it.findBusybox()))"
+      kubectl create deployment web --image=web:1 --dry-run=client -o yaml >web.yaml`,
+  },
   { page: 'docs/developing.md', lab: { own: 'hollow' } },
   {
     page: 'docs/access.md',

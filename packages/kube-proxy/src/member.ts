@@ -2,11 +2,13 @@ import { readFile } from 'node:fs/promises';
 import {
   configReader,
   createClient,
+  createEventRecorder,
   createInformerFactory,
+  type KubeClient,
   loadKubeconfig,
   serveSecurely,
 } from '@kubelab/client';
-import { type ComponentOptions, metricsText } from '@kubelab/component-base';
+import { type ComponentContext, type ComponentOptions, metricsText } from '@kubelab/component-base';
 import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
 import { Announcer } from './announcer.ts';
 import { forgetUdp, setTcpTimeouts } from './conntrack.ts';
@@ -22,6 +24,7 @@ import { Proxy } from './proxy.ts';
 import { RuleReports } from './rule-reports.ts';
 import { watchSctp } from './sctp.ts';
 import { serveStatus } from './status-ports.ts';
+import { succeeds } from './tools.ts';
 
 export const kubeProxy: ComponentOptions<typeof flags> = {
   name: 'kube-proxy',
@@ -76,8 +79,8 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
         }),
     );
     const policies = flags['network-policies']
-      ? policiesOf(
-          deps,
+      ? await policiesOf(
+          { ...deps, client, random, signal },
           chosen.map(({ settings }) => settings),
           flags,
         )
@@ -109,18 +112,40 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
   },
 };
 
-export function policiesOf(
-  deps: Omit<PoliciesDeps, 'apply' | 'seesBridge'>,
+export async function policiesOf(
+  {
+    client,
+    ...deps
+  }: Omit<PoliciesDeps, 'apply'> &
+    Pick<ComponentContext<typeof flags>, 'random' | 'signal'> & { readonly client: KubeClient },
   settings: readonly { readonly family: IpFamily; readonly bridgeBypass: boolean }[],
-  flags: ProxyFlags,
-): Policies {
+  { 'proxy-mode': mode }: ProxyFlags,
+): Promise<Policies> {
+  const hasNftables = await succeeds('nft', ['list', 'tables']);
+  const gap = policyGap(
+    hasNftables,
+    settings.some(({ bridgeBypass }) => bridgeBypass),
+  );
+  const recorder = createEventRecorder(client, { ...deps, component: 'kube-proxy', host: deps.nodeName });
   return new Policies({
     ...deps,
     families: settings.map(({ family }) => family),
-    apply: applyScript,
-    seesBridge: settings.every(({ bridgeBypass }) => !bridgeBypass),
-    hasIpvs: flags['proxy-mode'] === 'ipvs',
+    apply: hasNftables ? applyScript : () => Promise.resolve(),
+    onPolicy({ metadata }) {
+      if (gap === undefined) return;
+      const about = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata };
+      recorder.event(about, 'Warning', 'NotEnforced', `On node ${deps.nodeName}, ${gap}`);
+    },
+    hasIpvs: mode === 'ipvs',
   });
+}
+
+/** Why this node cannot enforce all NetworkPolicies, if it cannot. */
+function policyGap(hasNftables: boolean, bridgeBypass: boolean): string | undefined {
+  if (!hasNftables) return 'policies are not enforced: nftables is not available';
+  return bridgeBypass
+    ? 'policies do not apply to traffic between its own pods: br_netfilter is not loaded'
+    : undefined;
 }
 
 export async function settingsOf(

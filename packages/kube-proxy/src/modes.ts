@@ -107,8 +107,15 @@ export function userspaceMode({
   };
 }
 
-function hasIptables(prefix: string): Promise<boolean> {
-  const script =
-    '*nat\n:KUBE-PROBE - [0:0]\n-A KUBE-PROBE -m statistic --mode random --probability 0.5 -j RETURN\nCOMMIT\n';
-  return succeeds(`${prefix}-restore`, ['--test', '--noflush'], script);
+/** Adds and removes a chain with the extensions that the rules use. With `--test`, the legacy tool would not ask the kernel. */
+async function hasIptables(prefix: string): Promise<boolean> {
+  const restore = (...lines: readonly string[]) =>
+    succeeds(
+      `${prefix}-restore`,
+      ['--wait', '5', '--noflush'],
+      ['*nat', ':KUBE-PROBE - [0:0]', ...lines, 'COMMIT\n'].join('\n'),
+    );
+  const matches =
+    '-m statistic --mode random --probability 0.5 -m addrtype --dst-type LOCAL -m mark --mark 1 -m conntrack --ctstate NEW';
+  return (await restore(`-A KUBE-PROBE ${matches} -j MARK --set-xmark 1/1`)) && restore('-X KUBE-PROBE');
 }

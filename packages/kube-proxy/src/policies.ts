@@ -12,8 +12,10 @@ export interface PoliciesDeps extends NodeDeps {
   /** The cluster's IP families. Absent means IPv4. */
   readonly families?: readonly IpFamily[] | undefined;
   apply(script: string): Promise<void>;
-  /** Whether frames between two pods of this node pass the kernel's rules (module br_netfilter). */
-  readonly seesBridge: boolean;
+  /** Called for each new policy, so that the user can be told if this node cannot enforce it. */
+  onPolicy?(policy: {
+    readonly metadata: Pick<NetworkPolicy['metadata'], 'name' | 'namespace' | 'uid'>;
+  }): void;
   readonly hasIpvs?: boolean;
 }
 
@@ -44,6 +46,7 @@ export class Policies {
     this.#policies = deps.createInformers();
     const changed = () => this.#policiesChanged();
     this.#policies.of(NetworkPolicy).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
+    this.#policies.of(NetworkPolicy).addHandler({ onAdd: (policy) => deps.onPolicy?.(policy) });
     const slicesChanged = () => this.#changed();
     informers.of(EndpointSlice).addHandler({ onAdd: slicesChanged, onUpdate: slicesChanged });
   }
@@ -85,10 +88,6 @@ export class Policies {
     const informers = this.#deps.createInformers();
     const stop = new AbortController();
     this.#watching = { informers, stop };
-    if (!this.#deps.seesBridge)
-      this.#deps.log.warn(
-        'policies do not apply to traffic between pods on this node: br_netfilter is not loaded',
-      );
     const changed = () => this.#changed();
     for (const informer of [informers.of(Pod), informers.of(Namespace)]) {
       informer.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });

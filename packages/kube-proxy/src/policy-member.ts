@@ -18,7 +18,7 @@ export const networkPolicies: ComponentOptions<typeof flags> = {
     const families = splitList(flags['service-cluster-ip-range']).map(ipFamilyOf);
     const settings = await Promise.all(families.map((family) => settingsOf(family, flags)));
     const deps = { informers, createInformers, nodeName: flags['hostname-override'], clock, log };
-    const policies = policiesOf(deps, settings, flags);
+    const policies = await policiesOf({ ...deps, client, random, signal }, settings, flags);
     onStop(() => policies.stop());
     informers.start(signal);
     await informers.waitForSync(signal);

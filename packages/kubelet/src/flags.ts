@@ -132,6 +132,11 @@ export const kubeletFlags = {
     description:
       'the parent cgroup of all pods, for a runtime with the cgroupfs driver; without it pod-level limits are not enforced',
   },
+  'missing-cgroup-controllers': {
+    type: 'list',
+    default: [],
+    description: 'the cgroup controllers that the node lacks, cpu or memory; their limits are not enforced',
+  },
   'seccomp-default': {
     type: 'boolean',
     default: false,

@@ -35,7 +35,11 @@ export interface NodeAddresses {
   readonly listenIps?: string | undefined;
 }
 
-export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
+export function kubeletCommand(
+  flags: NodeFlags,
+  { nodeIp, listenIps }: NodeAddresses,
+  missingControllers: readonly string[] = [],
+): ChildCommand {
   const pki = `${flags['config-dir']}/pki`;
   const images = flags['images-endpoint'];
   const bootstrap = flags['bootstrap-kubeconfig'];
@@ -77,11 +81,13 @@ export function kubeletCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
   } else {
     // The disk belongs to the host, so disk pressure must not evict the lab's pods or remove its images.
-    words['eviction-hard'] = 'memory.available<100Mi';
+    // Without the memory controller, the node's usage cannot be told from that of the machine.
+    words['eviction-hard'] = `memory.available<${missingControllers.includes('memory') ? '0' : '100Mi'}`;
     words['eviction-pressure-transition-period'] = '30s';
     words['image-gc-high-threshold'] = 100;
     // Both engines manage cgroups themselves here.
     words['cgroup-root'] = flags['cgroup-parent'] ?? '/';
+    words['missing-cgroup-controllers'] = missingControllers.join(',') || undefined;
   }
   if (images !== undefined) {
     words['images-endpoint'] = images;

@@ -2,9 +2,11 @@ import { chmod, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promise
 import { dirname, join } from 'node:path';
 import { type IpNetwork, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
 import type { EngineSettings } from '@kubelab/lab/folder';
+import { tryRun } from '@kubelab/lab/processes';
 import type { ChildCommand } from './children.ts';
 import { BRIDGE_PLUGIN, type CniFolders, mountCniFolders } from './cni-folders.ts';
 import type { NodeFlags } from './flags.ts';
+import { type NodeCgroups, runcWrapper } from './runc-wrapper.ts';
 
 const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 
@@ -17,11 +19,25 @@ const CLIENT_FILES = {
 /** A JSON string is also a valid TOML string. */
 const quoted = (value: string) => JSON.stringify(value);
 
+type Snapshotter = 'overlayfs' | 'native';
+
+/** Tries an overlay in the node's data folder. If that folder is itself on an overlay, containerd has to copy images instead. */
+export async function chooseSnapshotter(data: string): Promise<Snapshotter> {
+  const script = `cd "$0" && mkdir -p lower upper work merged &&
+    mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay merged && mkdir -p merged/written`;
+  const folder = join(data, 'overlay-trial');
+  await mkdir(folder, { recursive: true });
+  const works = (await tryRun(['unshare', '--mount', 'sh', '-c', script, folder])) !== undefined;
+  await rm(folder, { recursive: true });
+  return works ? 'overlayfs' : 'native';
+}
+
 /** Prepares containerd with its CRI plugin as the node's only engine, and the pods' network with CNI. */
 export async function prepareContainerd(
   flags: NodeFlags,
   podCidr: string,
   settings: EngineSettings,
+  { cgroups, snapshotter }: { readonly cgroups: NodeCgroups; readonly snapshotter: Snapshotter | undefined },
 ): Promise<ChildCommand> {
   const folder = join(flags['data-dir'], 'containerd');
   await mkdir(folder, { recursive: true });
@@ -43,7 +59,13 @@ export async function prepareContainerd(
   // containerd searches the folders in order. Some of its versions only understand one, so an empty folder is left out.
   const { hostsDir = hosts } = settings;
   const folders = new Set(registryHosts(settings).size === 0 ? [hostsDir] : [hostsDir, hosts]);
-  await writeFile(config, containerdConfig(folder, [...folders].join(':'), cni, await canLowerOomScore()));
+  const wrapper = runcWrapper(cgroups);
+  const runc = wrapper && join(folder, 'runc');
+  if (runc !== undefined) await writeFile(runc, wrapper ?? '', { mode: 0o755 });
+  await writeFile(
+    config,
+    containerdConfig(folder, [...folders].join(':'), cni, await canLowerOomScore(), { snapshotter, runc }),
+  );
   return {
     name: 'containerd',
     program: 'containerd',
@@ -131,6 +153,10 @@ export function containerdConfig(
   hosts: string,
   cni: CniFolders,
   lowersOomScores: boolean,
+  {
+    snapshotter = 'overlayfs',
+    runc,
+  }: { readonly snapshotter?: Snapshotter | undefined; readonly runc?: string | undefined } = {},
 ): string {
   const cri = 'plugins."io.containerd.grpc.v1.cri"';
   return `version = 2
@@ -153,9 +179,9 @@ disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
     bin_dir = ${quoted(cni.programs)}
     conf_dir = ${quoted(cni.config)}
   [${cri}.containerd]
-    snapshotter = "overlayfs"
+    snapshotter = ${quoted(snapshotter)}
     default_runtime_name = "runc"
     [${cri}.containerd.runtimes.runc]
       runtime_type = "io.containerd.runc.v2"
-`;
+${runc === undefined ? '' : `      options = { BinaryName = ${quoted(runc)} }\n`}`;
 }

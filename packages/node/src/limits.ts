@@ -23,9 +23,14 @@ export function limitFiles(capacity: string, isUnified: boolean): [file: string,
 }
 
 /** Limits a node in a cgroup of this machine to the size that it declares. For a container its engine sets the limits. */
-export async function enforceLimits(cgroup: string, capacity: string): Promise<void> {
+export async function enforceLimits(
+  cgroup: string,
+  capacity: string,
+  missing: readonly string[],
+): Promise<void> {
   const isUnified = existsSync(join(CGROUPS, 'cgroup.controllers'));
   for (const [file, value] of limitFiles(capacity, isUnified)) {
+    if (missing.some((controller) => file.startsWith(controller))) continue;
     const [controller, name] = file.split('/');
     const path =
       name === undefined ? join(CGROUPS, cgroup, file) : join(CGROUPS, controller ?? '', cgroup, name);

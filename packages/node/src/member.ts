@@ -19,7 +19,7 @@ import {
   podCidrFile,
 } from './children.ts';
 import { nodeFlags } from './flags.ts';
-import { prepareContainerd } from './containerd.ts';
+import { chooseSnapshotter, prepareContainerd } from './containerd.ts';
 import { placeMounts, prepareNode } from './prepare.ts';
 
 const CIDR_POLL_MS = 50;
@@ -49,7 +49,9 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     // A hollow node shares the machine's environment, so it must not change any mounts, rules or settings.
     if (flags.runtime === 'hollow') return keep(kubeletCommand(flags, own));
     // 1. Prepare the engine's environment: writable cgroups, no stale sockets, IP forwarding.
-    await prepareNode(flags, log);
+    const cgroups = await prepareNode(flags, log);
+    const isContainerd = flags.runtime === 'containerd';
+    const snapshotter = isContainerd ? await chooseSnapshotter(flags['data-dir']) : undefined;
     const settings = await readEngineSettings(flags['config-dir']);
     const networks = [flags['cluster-cidr'], flags['service-cluster-ip-range']];
     const engine = { ...settings, env: engineEnvironment(settings, env, networks) };
@@ -58,13 +60,19 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     if (flags['registry-forward'] !== undefined)
       onStop(await forwardRegistry(flags['registry-forward'], log));
     // 2. Start the kubelet, which registers the Node. On a first start it provides the pod CIDR.
-    keep(kubeletCommand(flags, own));
+    // The kubelet imports images with ctr, which does not read containerd's configuration.
+    keep({
+      ...kubeletCommand(flags, own, cgroups.missing),
+      env: snapshotter && { CONTAINERD_SNAPSHOTTER: snapshotter },
+    });
     const podCidr = await waitForFile(podCidrFile(flags), clock, signal);
     // 3. Start the engine, whose bridge uses the pod CIDR, and the process for Services, DNS and Ingresses.
-    const isContainerd = flags.runtime === 'containerd';
     keep(
       isContainerd
-        ? await prepareContainerd(flags, podCidr, withMachineSettings(await readMachineConfig(), engine))
+        ? await prepareContainerd(flags, podCidr, withMachineSettings(await readMachineConfig(), engine), {
+            cgroups,
+            snapshotter,
+          })
         : dockerdCommand(flags, podCidr, engine.env, await podMtu()),
     );
     keep(helpersCommand(flags, own));

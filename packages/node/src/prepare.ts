@@ -1,13 +1,15 @@
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { constants, existsSync } from 'node:fs';
+import { access, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { NodeMount } from '@kubelab/lab/plan';
+import { findIptables, findProgram, missingControllers } from '@kubelab/lab/processes';
 import { MANIFESTS } from './children.ts';
 import type { NodeFlags } from './flags.ts';
 import { enforceLimits } from './limits.ts';
+import type { NodeCgroups } from './runc-wrapper.ts';
 
 const run = promisify(execFile);
 
@@ -21,6 +23,7 @@ const SYSCTLS = [
 ] as const;
 
 const PLUGIN_DIR = '/var/lib/kubelet';
+const LEGACY_TOOLS = '/run/kubelab/legacy-iptables';
 /** Files that a killed engine left behind, with which it would refuse to start. */
 const STALE_FILES = [
   '/run/docker',
@@ -28,15 +31,17 @@ const STALE_FILES = [
   '/run/docker.sock',
   '/run/containerd',
   '/run/kubelab-cni',
+  LEGACY_TOOLS,
 ];
 
-/** Prepares a node's environment for its engine. Every step can be repeated. */
-export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> {
+/** Prepares a node's environment for its engine. Every step can be repeated. Returns what its cgroups allow. */
+export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCgroups> {
   await mkdir(join(flags['data-dir'], 'docker'), { recursive: true });
   await mkdir(join(flags['data-dir'], 'kubelet'), { recursive: true });
   await mkdir(MANIFESTS, { recursive: true });
   for (const stale of STALE_FILES) await rm(stale, { recursive: true, force: true });
-  await makeWritable(log);
+  const cgroup = flags['cgroup-parent'];
+  await makeWritable(cgroup === undefined, log);
   // Each node has its own logs, which survive a restart.
   await mkdir(join(flags['data-dir'], 'log'), { recursive: true });
   await run('mount', ['--rbind', join(flags['data-dir'], 'log'), '/var/log']).catch((error: unknown) => {
@@ -54,10 +59,13 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
   });
   // With a cgroup of its own below the machine's, the node does not need to delegate controllers, and the root cgroup belongs to the
   // machine.
-  const cgroup = flags['cgroup-parent'];
   if (cgroup === undefined) await delegateUnified(log);
-  else
-    await enforceLimits(cgroup, flags['node-capacity']).catch((error: unknown) => {
+  const missing = missingControllers(
+    cgroup ?? (existsSync(join(CGROUPS, 'cgroup.controllers')) ? 'init' : '/'),
+  );
+  if (missing.length > 0) log.warn('some resource limits are not enforced', { missingControllers: missing });
+  if (cgroup !== undefined)
+    await enforceLimits(cgroup, flags['node-capacity'], missing).catch((error: unknown) => {
       log.warn("the node's CPU and memory limits are not enforced", { err: errorMessage(error) });
     });
   for (const [path, value] of SYSCTLS) {
@@ -65,6 +73,26 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<void> 
       log.debug('could not change a kernel setting', { path, err: errorMessage(error) });
     });
   }
+  await chooseIptables();
+  // Only the root of cgroup v2 has this file. A node that cannot create cgroups gets a read-only one from its init script.
+  const isWritable = await access(join(CGROUPS, 'cgroup.procs'), constants.W_OK).then(
+    () => true,
+    (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
+  );
+  return { isWritable, missing };
+}
+
+/** On a kernel without nftables, the node's processes find the legacy variants of the iptables programs first. */
+async function chooseIptables(): Promise<void> {
+  if ((await findIptables('iptables')) !== 'iptables-legacy') return;
+  await mkdir(LEGACY_TOOLS, { recursive: true });
+  for (const program of ['iptables', 'ip6tables']) {
+    for (const suffix of ['', '-save', '-restore']) {
+      const legacy = await findProgram(`${program}-legacy${suffix}`);
+      if (legacy !== undefined) await symlink(legacy, join(LEGACY_TOOLS, program + suffix));
+    }
+  }
+  process.env['PATH'] = `${LEGACY_TOOLS}:${process.env['PATH']}`;
 }
 
 /** The folder in which a node's init script has staged the configured host mounts, named by their index. */
@@ -99,9 +127,12 @@ export async function bind(source: string, target: string): Promise<void> {
 
 const CGROUPS = '/sys/fs/cgroup';
 
-/** In a container, cgroups and kernel settings are read-only. A bind remount makes them writable without the privileged flag. */
-async function makeWritable(log: Logger): Promise<void> {
-  const folders = await readdir(CGROUPS, { withFileTypes: true });
+/**
+ * In a container, cgroups and kernel settings are read-only. A bind remount makes them writable without the privileged flag. A node in
+ * namespaces sees the machine's cgroups, and leaves their mounts as they are.
+ */
+async function makeWritable(ownsCgroups: boolean, log: Logger): Promise<void> {
+  const folders = ownsCgroups ? await readdir(CGROUPS, { withFileTypes: true }) : [];
   const hierarchies = folders.some(({ name }) => name === 'cgroup.controllers')
     ? [CGROUPS]
     : folders.filter((entry) => entry.isDirectory()).map(({ name }) => join(CGROUPS, name));

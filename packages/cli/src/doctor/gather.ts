@@ -8,11 +8,12 @@ import {
   networkName,
   obstacleOf,
   THIS_HOST,
+  threadedObstacle,
   useEngineOf,
   wayOutMtu,
 } from '@kubelab/lab/docker';
 import { canListen, otherClaims, pkiExpiry, readProxyFiles } from '@kubelab/lab/folder';
-import { checkKernel, probeNetns } from '@kubelab/lab/netns';
+import { tryNode } from '@kubelab/lab/netns';
 import {
   ANY_ENGINE,
   COMPOSE_PORTS,
@@ -39,7 +40,7 @@ interface Subject {
   readonly driver?: DriverName | undefined;
 }
 
-/** Inspects the machine without changing anything. */
+/** Inspects the machine. As root it starts a temporary node, and removes it again. */
 export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<Facts> {
   const lab = plan && describeLab(plan);
   if (lab?.needsEngine) await useEngineOf(folder);
@@ -75,6 +76,7 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     home,
     engine,
     netns,
+    threaded: await threadedObstacle(engine),
     driver,
     clockSkewMs,
     compose,
@@ -120,8 +122,8 @@ async function versionOf(...words: readonly string[]): Promise<string | undefine
 }
 
 async function netnsFacts(): Promise<Facts['netns']> {
-  const probe = await probeNetns();
-  if (probe.ok) return checkKernel();
+  const probe = await tryNode();
+  if (probe.ok || probe.missing === undefined) return probe;
   // Only apt's packages are installed by `up`.
   return (await tryRun(['apt-get', '--version'])) === undefined ? { ok: false, why: probe.why } : probe;
 }

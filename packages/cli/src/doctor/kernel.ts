@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { tryDocker } from '@kubelab/lab/docker';
 import type { RunningEngine } from '@kubelab/lab/plan';
@@ -10,9 +11,11 @@ if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo cgroup 2 $(cat /sys/fs/cg
 elif [ -d /sys/fs/cgroup ]; then echo cgroup 1 $(ls /sys/fs/cgroup | tr , ' '); fi
 cat /proc/meminfo
 cd /proc/sys/fs/inotify && echo inotify $(cat max_user_instances max_user_watches)
-[ -d /proc/sys/net/bridge ] && echo bridges 1 || echo bridges 0
+[ -f /proc/sys/net/bridge/bridge-nf-call-iptables ] && echo bridges 1 || echo bridges 0
 folder=$1; until [ -e "$folder" ]; do folder=$(dirname "$folder"); done
 stat -f -c 'disk %a %S' "$folder"; true`;
+
+const CONTAINER_MARKS = ['/.dockerenv', '/run/.containerenv', '/run/systemd/container'];
 
 function parseKernel(text: string): KernelFacts {
   const lines = new Map(
@@ -40,7 +43,18 @@ function parseKernel(text: string): KernelFacts {
 /** The facts of this machine's kernel, with the free space for this folder. */
 export async function ownKernel(folder: string, release: string): Promise<KernelFacts> {
   const text = await tryRun(['sh', '-c', SCRIPT, 'sh', folder]);
-  return { ...parseKernel(text ?? ''), missingModules: await missingModules(`/lib/modules/${release}`) };
+  const missing = await missingModules(`/lib/modules/${release}`);
+  return {
+    ...parseKernel(text ?? ''),
+    missingModules: missing,
+    isFixed: missing === undefined || (await isConfined()),
+  };
+}
+
+/** Whether this process is in a container or a user namespace. */
+async function isConfined(): Promise<boolean> {
+  const ids = await readFile('/proc/self/uid_map', 'utf8').catch(() => undefined);
+  return ids?.includes('4294967295') === false || CONTAINER_MARKS.some((path) => existsSync(path));
 }
 
 /** The facts about the engine's virtual machine. Most of them need a container, so they are only available once kubelab's image exists. */

@@ -132,10 +132,10 @@ async function planLessonLab(
     { nodes: NODES, notices: [] },
     undefined,
   );
-  const driver = await usableDriver(asked.driver, { mayInstall: yes, report });
+  const { driver, gaps } = await usableDriver(asked.driver, { mayInstall: yes, report });
   await requireConsent(lessons, driver, yes);
   const request = { ...asked, driver, runtime: await chooseRuntime(driver, report.info) };
   await using _lock = await takeCreationLock(folder, report.info);
   if (await folder.isLab()) throw new Error(`another command has just created lab "${name}": try again`);
-  return await createLab(folder, request);
+  return await createLab(folder, request, { gaps }, (notice) => report.warn(`warning: ${notice}`));
 }

@@ -5,6 +5,7 @@ import {
   describeDriver,
   describeLab,
   extendPlan,
+  gapsNotice,
   kubeProxyOptionsOf,
   type LabConfig,
   type LabPlan,
@@ -13,6 +14,7 @@ import {
   requireCapability,
 } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
+import { requireFeatures } from '../core/restrictions.ts';
 import { usableDriver } from '../up/choose-driver.ts';
 import { chooseParts } from '../up/choose-parts.ts';
 import { chooseRuntime } from '../up/choose-runtime.ts';
@@ -46,28 +48,34 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   const folder = new LabFolder(options.name);
   await using _lock = options.hasLock === true ? undefined : await takeCreationLock(folder, report.info);
   const state = await folder.read();
-  const { request, isFallback } = await resolveRequest(options, state?.plan, report);
+  const { request, ...found } = await resolveRequest(options, state?.plan, report);
   await folder.requireOwn();
   if (state === undefined && (await openCompose(folder.name).catch(() => undefined)) !== undefined)
     report.info(
       `Compose has a lab in this folder. This creates a second lab, which kubelab's commands use until you run "kubelab down".`,
     );
   const lab = await (state === undefined
-    ? createLab(folder, request, isFallback)
+    ? createLab(folder, request, found, options.notify ?? ((notice) => report.warn(`warning: ${notice}`)))
     : extendLab(folder, state, request));
   return await bringUp(lab, report, { waitMs: options.settings.wait });
 }
 
-/** Plans a new lab and writes its folder, without starting it. The caller holds the creation lock. */
+/** What the choice of the driver has found out about the machine. */
+type Findings = Pick<LabPlan, 'isFallback' | 'gaps'>;
+
+/** Plans a new lab and writes its folder, without starting it. Warns about what it cannot enforce. The caller holds the creation lock. */
 export async function createLab(
   folder: LabFolder,
   request: LabRequest,
-  isFallback = false,
+  { isFallback, gaps = [] }: Findings,
+  warn: Reporter['warn'],
 ): Promise<OpenLab> {
   const plan = await claimPlan(folder, undefined, request, (allocate) => ({
     ...planLab(request, allocate),
     ...(isFallback && { isFallback }),
+    ...(gaps.length > 0 && { gaps }),
   }));
+  if (gaps.length > 0) warn(gapsNotice(gaps));
   await folder.create({ version: 1, plan, down: [] });
   if (describeLab(plan).canBeSaved) await new SaveFolder(folder.images).setFirstDue(true);
   return openFolder(folder);
@@ -89,7 +97,7 @@ async function resolveRequest(
   { name, settings, config: given, kindCluster, insteadOfHollow, notify }: UpOptions,
   current: LabPlan | undefined,
   report: Reporter,
-): Promise<{ readonly request: LabRequest; readonly isFallback: boolean }> {
+): Promise<{ readonly request: LabRequest } & Findings> {
   const wanted = { ...requestOf(name, settings, given, current), kindCluster };
   requireRoom(wanted);
   const tell = notify ?? report.info;
@@ -97,8 +105,12 @@ async function resolveRequest(
   for (const notice of given.notices) tell(notice);
   for (const warning of featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []))
     tell(notify === undefined ? `warning: ${warning}` : warning);
-  const choice = { mayInstall: settings.yes === true, report, insteadOfHollow };
-  const driver = current?.driver ?? (await usableDriver(wanted.driver, choice));
+  const choice = { mayInstall: settings.yes === true, report, insteadOfHollow, notify };
+  const known = current && describeLab(current);
+  // The user may have installed what an existing lab's nodes lacked.
+  const isStale = known?.usesHostPrograms === true && known.gaps.length > 0;
+  const { driver, gaps = [] } =
+    current === undefined || isStale ? await usableDriver(current?.driver ?? wanted.driver, choice) : current;
   requireCniSupport({ ...wanted, driver });
   requireHosts(driver, wanted, current);
   const config = withinDriverLimits(given, describeDriver(driver), tell);
@@ -114,7 +126,9 @@ async function resolveRequest(
     tell(
       'config_path and mirrors of registries other than Docker Hub are ignored: the nodes do not run containerd',
     );
+  requireFeatures(gaps, { runtime, ...proxy });
   return {
+    gaps,
     request: { ...wanted, ...proxy, driver, runtime, parts, nodeSettings: config.nodes },
     isFallback: wanted.driver === undefined && !describeDriver(driver).hasContainers,
   };

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { release } from 'node:os';
 import { test } from 'node:test';
 import { DockerDriver, findEngine } from '@kubelab/lab/docker';
+import { probeNetns } from '@kubelab/lab/netns';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { dockerScript, onlyPrograms } from '@kubelab/lab/testing';
 import { answers, ENGINES, rootless } from '../doctor/testing/machines.ts';
@@ -25,7 +26,7 @@ for (const name of ['remapped', 'podmanScript', 'podman3', 'remote'] as const) {
     await assert.rejects(chooseDriver(listener()), ways);
     await assert.rejects(requireDriver('docker', listener()), ways);
     process.env.KUBELAB_ANY_ENGINE = '1';
-    assert.equal(await chooseDriver(listener()), 'docker');
+    assert.equal((await chooseDriver(listener())).driver, 'docker');
   });
 }
 
@@ -35,7 +36,7 @@ test('rootful podman is used through the Docker CLI', {
   const info = answers({ KernelVersion: release() }).info ?? '';
   onlyPrograms(t, { docker: dockerScript({ ...ENGINES.podmanSocket, info }) });
   const heard = listener();
-  assert.equal(await chooseDriver(heard), 'docker');
+  assert.equal((await chooseDriver(heard)).driver, 'docker');
   assert.match(heard.said(), /a podman engine is running/);
 });
 
@@ -53,13 +54,13 @@ test("a user without access to the system's Docker gets their rootless engine, o
   await assert.rejects(chooseDriver(listener()), /rootless, which requires cgroup v2/);
   // Whether an engine on cgroup v2 is accepted would depend on this machine's delegation.
   process.env.KUBELAB_ANY_ENGINE = '1';
-  assert.equal(await chooseDriver(listener()), 'docker');
+  assert.equal((await chooseDriver(listener())).driver, 'docker');
   assert.equal(process.env.DOCKER_HOST, `unix://${folder}/docker.sock`);
 });
 
 test('an engine that is starting is waited for', async (t) => {
   onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(ENGINES.desktopOnMac)}` });
-  assert.equal(await chooseDriver(listener()), 'docker');
+  assert.equal((await chooseDriver(listener())).driver, 'docker');
 });
 
 test("an existing lab also waits for its engine, and uses the engine's clock", async (t) => {
@@ -73,10 +74,12 @@ test('waiting for a hung engine times out', async (t) => {
   assert.equal((await findEngine(100)).state, 'waking');
 });
 
-test('falling back to hollow nodes prints a warning, but requesting them does not', async (t) => {
+const skip = (await probeNetns()).isRestricted === true && 'a restricted sandbox gets other advice';
+
+test('falling back to hollow nodes prints a warning, but requesting them does not', { skip }, async (t) => {
   onlyPrograms(t, {});
   const fallen = listener();
-  assert.equal(await chooseDriver(fallen), 'hollow');
+  assert.equal((await chooseDriver(fallen)).driver, 'hollow');
   assert.match(fallen.said(), /THE NODES ARE HOLLOW.*\n.*For real nodes, .*install Docker/);
   assert.match(
     await hollowNotice({ name: 'lab', isFallback: true } as LabPlan),
@@ -87,7 +90,7 @@ test('falling back to hollow nodes prints a warning, but requesting them does no
   assert.equal(asked.said() + (await hollowNotice({ name: 'lab', driver: 'hollow' } as LabPlan)), '');
 });
 
-test('a caller that needs containers gets an error instead of hollow nodes', async (t) => {
+test('a caller that needs containers gets an error instead of hollow nodes', { skip }, async (t) => {
   onlyPrograms(t, {});
   await assert.rejects(chooseDriver({ ...listener(), insteadOfHollow: 'set a variable' }), {
     message: /cannot run nodes with containers/,

@@ -1,10 +1,17 @@
 import { UsageError } from '@kubelab/component-base';
-import type { Probe } from '@kubelab/lab';
-import { discoverEngine, obstacleOf, refusal, WAKING_MS } from '@kubelab/lab/docker';
-import { checkKernel, probeNetns } from '@kubelab/lab/netns';
-import type { DriverName } from '@kubelab/lab/plan';
+import {
+  discoverEngine,
+  engineGaps,
+  obstacleOf,
+  refusal,
+  threadedObstacle,
+  WAKING_MS,
+} from '@kubelab/lab/docker';
+import { type NetnsProbe, probeNetns, tryNode } from '@kubelab/lab/netns';
+import type { DriverName, Gap } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 import type { Reporter } from '../operations/reporter.ts';
+import { realNodesAdvice, reasonAgainstDocker, sharesKernel } from '../core/restrictions.ts';
 import { offerPackages } from './apt.ts';
 import { EngineError } from './errors.ts';
 import { hollowAlarm } from './hollow-notice.ts';
@@ -17,70 +24,91 @@ const HELPFUL: Readonly<Record<string, string>> = {
 
 export interface Choice {
   readonly mayInstall: boolean;
-  /** If set, the choice fails with this hint instead of falling back to hollow nodes. */
+  /** If set, the choice fails with this hint instead of falling back to hollow nodes, unless a sandbox rules out real ones. */
   readonly insteadOfHollow?: string | undefined;
+  /** Shows a warning even if the caller is quiet. */
+  readonly notify?: ((notice: string) => void) | undefined;
   readonly report: Reporter;
+}
+
+/** A driver that works here, with the kernel features that its nodes lack. */
+export interface ChosenDriver {
+  readonly driver: DriverName;
+  readonly gaps: readonly Gap[];
 }
 
 /**
  * Chooses `docker` if an engine responds, otherwise `netns`, otherwise `hollow`. Reports the reason, and installs missing tools if allowed.
  * An engine that cannot run nodes is an error rather than a reason to fall back, because its user expects real nodes.
  */
-export async function chooseDriver(choice: Choice): Promise<DriverName> {
+export async function chooseDriver(choice: Choice): Promise<ChosenDriver> {
   const tell = choice.report.info;
   const engine = await discoverEngine(WAKING_MS, tell);
-  const docker = obstacleOf(engine);
+  const threaded = await threadedObstacle(engine);
+  const docker = obstacleOf(engine) ?? threaded;
   if (docker === undefined) {
+    const { gaps = [] } = sharesKernel(engine) ? await tryNode() : {};
+    const reason = reasonAgainstDocker(gaps);
+    if (reason !== undefined) return chooseNetns(reason, gaps, tell);
     const name = engine.state === 'running' && engine.isPodman === true ? 'podman' : 'Docker';
     tell(`Driver: docker (a ${name} engine is running)`);
-    return 'docker';
+    return { driver: 'docker', gaps: engineGaps(engine) };
   }
   if (refusal(engine) !== undefined) throw new EngineError(docker);
   const netns = await setUpNetns(choice);
-  if (netns.ok) {
-    tell(`Driver: netns (${docker.why}; nodes run in Linux namespaces with their own container runtime)`);
-    return 'netns';
-  }
-  if (choice.insteadOfHollow !== undefined)
+  if (netns.ok) return chooseNetns(docker.why, netns.gaps ?? [], tell);
+  const why = `${docker.why}; ${netns.why}`;
+  // In a restricted sandbox there is nothing that the user could fix.
+  if (choice.insteadOfHollow !== undefined && netns.isRestricted !== true && threaded === undefined)
     throw new UsageError(
-      `this machine cannot run nodes with containers (${docker.why}; ${netns.why})`,
+      `this machine cannot run nodes with containers (${why})`,
       `${docker.mend}, or ${choice.insteadOfHollow}`,
     );
-  tell(`Driver: hollow, nodes without containers (${docker.why}; ${netns.why})`);
-  tell(hollowAlarm([`For real nodes, ${docker.mend}.`]));
-  return 'hollow';
+  tell(`Driver: hollow, nodes without containers (${why})`);
+  tell(hollowAlarm([`For real nodes, ${realNodesAdvice(docker, netns)}.`]));
+  choice.notify?.(`the nodes are hollow and run no containers (${why})`);
+  return { driver: 'hollow', gaps: [] };
+}
+
+function chooseNetns(why: string, gaps: readonly Gap[], tell: Reporter['info']): ChosenDriver {
+  tell(`Driver: netns (${why}; nodes run in Linux namespaces with their own container runtime)`);
+  return { driver: 'netns', gaps };
 }
 
 /** The requested driver if it works here, or the first that does if none was requested. */
-export async function usableDriver(wanted: DriverName | undefined, choice: Choice): Promise<DriverName> {
-  if (wanted === undefined) return chooseDriver(choice);
-  await requireDriver(wanted, choice);
-  return wanted;
+export async function usableDriver(wanted: DriverName | undefined, choice: Choice): Promise<ChosenDriver> {
+  return wanted === undefined
+    ? chooseDriver(choice)
+    : { driver: wanted, gaps: await requireDriver(wanted, choice) };
 }
 
-/** Throws an error with the reason if the driver does not work on this machine. Call it before writing any of the lab's files. */
-export async function requireDriver(driver: DriverName, choice: Choice): Promise<void> {
+/**
+ * Throws an error with the reason if the driver does not work on this machine, and otherwise returns what its nodes lack. Call it before
+ * writing any of the lab's files.
+ */
+export async function requireDriver(driver: DriverName, choice: Choice): Promise<readonly Gap[]> {
   if (driver === 'docker') {
-    const obstacle = obstacleOf(await discoverEngine(WAKING_MS, choice.report.info));
+    const engine = await discoverEngine(WAKING_MS, choice.report.info);
+    const obstacle = obstacleOf(engine);
     if (obstacle !== undefined) throw new EngineError(obstacle);
+    return engineGaps(engine);
   }
-  if (driver === 'netns') {
-    const probe = await setUpNetns(choice);
-    if (!probe.ok) throw new Error(`the netns driver does not work on this machine: ${probe.why}`);
-  }
+  if (driver !== 'netns') return [];
+  const probe = await setUpNetns(choice);
+  if (!probe.ok) throw new Error(`the netns driver does not work on this machine: ${probe.why}`);
+  return probe.gaps ?? [];
 }
 
 /** Installs missing tools, and returns whether nodes can run in namespaces. */
-async function setUpNetns(choice: Choice): Promise<Probe> {
+async function setUpNetns(choice: Choice): Promise<NetnsProbe> {
   const before = await probeNetns();
-  const helpful = await missingTools(Object.keys(HELPFUL));
-  const missing = [...(before.ok ? [] : (before.missing ?? [])), ...helpful];
   // Without root or without namespaces, installing tools does not help.
   if (!before.ok && before.missing === undefined) return before;
+  const helpful = await missingTools(Object.keys(HELPFUL));
+  const missing = [...(before.missing ?? []), ...(await missingTools(['nft'])), ...helpful];
   if (missing.length > 0) await offerPackages(choice, missing);
-  const after = before.ok ? before : await probeNetns();
-  if (!after.ok) return after;
-  for (const tool of await missingTools(helpful))
+  const probe = await tryNode();
+  for (const tool of probe.ok ? await missingTools(helpful) : [])
     choice.report.info(`${tool} is not installed: ${HELPFUL[tool]}`);
-  return checkKernel();
+  return probe;
 }

@@ -1,6 +1,7 @@
-import { discoverEngine, obstacleOf } from '@kubelab/lab/docker';
-import { checkKernel, probeNetns } from '@kubelab/lab/netns';
+import { discoverEngine, obstacleOf, threadedObstacle } from '@kubelab/lab/docker';
+import { tryNode } from '@kubelab/lab/netns';
 import type { LabPlan } from '@kubelab/lab/plan';
+import { realNodesAdvice } from '../core/restrictions.ts';
 import { nameFlag } from '../core/text.ts';
 
 const RULE = '!'.repeat(100);
@@ -18,15 +19,17 @@ export async function hollowNotice(plan: LabPlan): Promise<string> {
   const name = nameFlag(plan);
   const renew = `run "kubelab down${name}" to delete this lab, and "kubelab up${name}" to create one with real nodes.`;
   const keep = `To keep your objects, first run "kubelab export <folder>${name}" to write them as manifests.`;
-  const docker = obstacleOf(await discoverEngine());
-  const isPossible = docker === undefined || ((await probeNetns()).ok && (await checkKernel()).ok);
-  const lines = isPossible
-    ? ['THIS MACHINE CAN NOW RUN REAL NODES.', `To switch, ${renew}`, keep]
-    : [
-        `Why: ${docker.why}.`,
-        `For real nodes, ${docker.mend}.`,
-        `Then ${renew}`,
-        'Run "kubelab doctor" for details.',
-      ];
+  const engine = await discoverEngine();
+  const docker = obstacleOf(engine) ?? (await threadedObstacle(engine));
+  const netns = docker && (await tryNode());
+  const lines =
+    docker === undefined || netns?.ok !== false
+      ? ['THIS MACHINE CAN NOW RUN REAL NODES.', `To switch, ${renew}`, keep]
+      : [
+          `Why: ${docker.why}; ${netns.why}.`,
+          `For real nodes, ${realNodesAdvice(docker, netns)}.`,
+          `Then ${renew}`,
+          'Run "kubelab doctor" for details.',
+        ];
   return `\n${hollowAlarm(lines)}\n`;
 }

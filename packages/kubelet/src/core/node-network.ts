@@ -105,20 +105,27 @@ export function nftRules(input: RulesInput): string {
     .join('\n');
 }
 
-function familyRules(family: IpFamily, podCidr: string, input: RulesInput): string[] {
-  const { ip, multicast } = WORDS[family];
+/** The part of the input that belongs to one IP family. `inside` lists the destinations whose traffic is not masqueraded. */
+function partOf(family: IpFamily, input: RulesInput) {
   const isOfFamily = (address: string) => address !== '' && ipFamilyOf(address) === family;
   const nodeIps = input.nodeIps.filter(isOfFamily).toSorted();
-  const inside = [ofFamily(input.clusterCidr, family) ?? '', ...nodeIps].filter((part) => part !== '');
+  const inside = [ofFamily(input.clusterCidr, family) ?? '', ...nodeIps, WORDS[family].multicast].filter(
+    (part) => part !== '',
+  );
   const hostPorts = input.hostPorts.filter(
     ({ podIp, hostIp }) => isOfFamily(podIp) && (hostIp === '' || isOfFamily(hostIp)),
   );
+  return { inside, hostPorts, targets: [...new Set(hostPorts.map(({ podIp }) => podIp))] };
+}
+
+function familyRules(family: IpFamily, podCidr: string, input: RulesInput): string[] {
+  const { ip } = WORDS[family];
+  const { inside, hostPorts, targets } = partOf(family, input);
   const dnat = hostPorts.map(
     (port) =>
       `    ${port.hostIp === '' ? 'fib daddr type local' : `${ip} daddr ${port.hostIp}`} ${port.protocol} dport ${port.hostPort} ` +
       `dnat to ${hostPort(port.podIp, port.containerPort)}`,
   );
-  const targets = [...new Set(hostPorts.map(({ podIp }) => podIp))];
   const hairpin = targets.map(
     (podIp) => `    ${ip} saddr ${podIp} ${ip} daddr ${podIp} ct status dnat masquerade`,
   );
@@ -143,7 +150,7 @@ function familyRules(family: IpFamily, podCidr: string, input: RulesInput): stri
     '    type nat hook postrouting priority 100; policy accept;',
     ...hairpin,
     ...bypass,
-    `    ${ip} saddr ${podCidr} ${ip} daddr != { ${[...inside, multicast].join(', ')} } masquerade`,
+    `    ${ip} saddr ${podCidr} ${ip} daddr != { ${inside.join(', ')} } masquerade`,
     '  }',
     ...(dnat.length === 0
       ? []
@@ -160,4 +167,43 @@ function familyRules(family: IpFamily, podCidr: string, input: RulesInput): stri
     '}',
     '',
   ];
+}
+
+/** The rules that jump from the built-in chains of the `nat` table to the kubelet's own. */
+export const IPTABLES_HOOKS = [
+  ['PREROUTING', '-j', 'KUBELAB-HOSTPORTS'],
+  ['OUTPUT', '-j', 'KUBELAB-HOSTPORTS'],
+  ['POSTROUTING', '-j', 'KUBELAB-MASQUERADE'],
+] as const;
+
+/** The same rules as `nftRules` for one IP family, as a script for `iptables-restore --noflush`. */
+export function iptablesRules(podCidr: string, input: RulesInput): string {
+  const family = ipFamilyOf(podCidr);
+  const { inside, hostPorts, targets } = partOf(family, input);
+  const dnat = hostPorts.map(
+    (port) =>
+      `${port.hostIp === '' ? '-m addrtype --dst-type LOCAL' : `-d ${port.hostIp}`} -p ${port.protocol} --dport ${port.hostPort} ` +
+      `-j DNAT --to-destination ${hostPort(port.podIp, port.containerPort)}`,
+  );
+  const sources = [
+    ...(family === 'IPv4' ? ['127.0.0.0/8'] : []),
+    ...(input.isBridgeFiltered ? [] : [podCidr]),
+  ];
+  const masquerade = [
+    ...targets.flatMap((podIp) =>
+      [podIp, ...sources].map(
+        (source) => `-s ${source} -d ${podIp} -m conntrack --ctstate DNAT -j MASQUERADE`,
+      ),
+    ),
+    ...inside.map((destination) => `-d ${destination} -j RETURN`),
+    `-s ${podCidr} -j MASQUERADE`,
+  ];
+  return [
+    '*nat',
+    ':KUBELAB-HOSTPORTS - [0:0]',
+    ':KUBELAB-MASQUERADE - [0:0]',
+    ...dnat.map((rule) => `-A KUBELAB-HOSTPORTS ${rule}`),
+    ...masquerade.map((rule) => `-A KUBELAB-MASQUERADE ${rule}`),
+    'COMMIT\n',
+  ].join('\n');
 }

@@ -26,6 +26,8 @@ export interface NodeSize {
   readonly memoryBytes: number;
   /** The lowest OOM score of containers. Absent: 0, because lower ones need a capability that a node in a container may lack. */
   readonly oomScoreMin?: number | undefined;
+  /** The resources that the kernel cannot limit. A runtime would fail to start a container with such a limit. */
+  readonly missingControllers?: readonly string[] | undefined;
 }
 
 export function containerResources(
@@ -34,10 +36,13 @@ export function containerResources(
   node: NodeSize,
 ): ContainerResources {
   const cpuRequest = container.resources?.requests?.['cpu'];
-  const cpuLimit = limitOf(pod, container, 'cpu');
-  const memoryLimit = limitOf(pod, container, 'memory');
+  const lacks = (controller: string) => node.missingControllers?.includes(controller) === true;
+  const cpuLimit = lacks('cpu') ? 0 : limitOf(pod, container, 'cpu');
+  const memoryLimit = lacks('memory') ? 0 : limitOf(pod, container, 'memory');
   return {
-    cpuShares: cpuShares(cpuRequest === undefined ? cpuLimit : cpuMillis(cpuRequest)),
+    ...(lacks('cpu')
+      ? {}
+      : { cpuShares: cpuShares(cpuRequest === undefined ? cpuLimit : cpuMillis(cpuRequest)) }),
     ...(cpuLimit === 0 ? {} : { cpuQuotaUs: cpuQuota(Math.min(cpuLimit, node.cpuMillis)) }),
     ...(memoryLimit === 0 ? {} : { memoryBytes: Math.max(MEMORY_BYTES_MIN, memoryLimit) }),
     oomScoreAdj: Math.max(oomScore(pod, container, node), node.oomScoreMin ?? 0),

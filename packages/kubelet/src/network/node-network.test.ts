@@ -112,3 +112,34 @@ test('the flows of a UDP host port are deleted when it is forwarded to a new pod
   stop.abort(new Error('over'));
   await running;
 });
+
+test('NET-1 without nftables, the rules are written to iptables chains of their own', async () => {
+  const scripts: string[] = [];
+  const hooks: string[] = [];
+  const network = new NodeNetwork({
+    nodeName: 'node-1',
+    flags: { 'cluster-cidr': '10.244.0.0/16' },
+    clock: new FakeClock(),
+    log: silentLogger,
+    routeTable: () => Promise.resolve(''),
+    podCidr: { cidr: '10.244.1.0/24' },
+    nodes: { list: () => [node('node-1', '192.0.2.1', '10.244.1.0/24')] },
+    workers: { addresses: () => [] },
+    async run(program, args, input = '') {
+      if (program === 'nft' || args.includes('-C')) throw new Error('failed');
+      if (program === 'iptables-restore') scripts.push(input);
+      if (program === 'iptables') hooks.push(args.slice(-3).join(' '));
+      return '';
+    },
+  });
+  const stop = new AbortController();
+  const running = network.run(stop.signal);
+  await eventually('the hooks', () => hooks.length === 3);
+  stop.abort();
+  await running;
+  assert.equal(hooks.at(-1), 'POSTROUTING -j KUBELAB-MASQUERADE');
+  assert.match(
+    scripts.join(''),
+    /-d 10.244.0.0\/16 -j RETURN\n.*-d 192.0.2.1 -j RETURN\n.*\n.*-s 10.244.1.0\/24 -j MASQUERADE\nCOMMIT/,
+  );
+});

@@ -7,9 +7,12 @@ import {
   type HostPort,
   hostPortsOf,
   internalIp,
+  IPTABLES_HOOKS,
+  iptablesRules,
   nftRules,
   planRoutes,
   type Route,
+  type RulesInput,
   wantedRoutes,
 } from '../core/node-network.ts';
 import type { NodeObject } from '../core/types.ts';
@@ -45,11 +48,13 @@ export interface NodeNetworkOptions {
 /**
  * Sets up the node's part of the pod network, like flannel: routes to the other nodes' pods, masquerade to the outside, host ports.
  * Invariants
- *   NET-1  only routes with the kubelet's mark and its own nft table are ever changed
+ *   NET-1  only routes with the kubelet's mark and its own nft table or iptables chains are ever changed
  */
 export class NodeNetwork {
   readonly #options: NodeNetworkOptions;
   #appliedRules = '';
+  /** The first tool that has worked. */
+  #tool: 'nft' | 'iptables' | undefined;
   #udpPorts: readonly HostPort[] = [];
   /** The desired and the actual routes after the last pass. */
   #settledRoutes = '';
@@ -104,13 +109,13 @@ export class NodeNetwork {
   }
 
   async #applyRules(nodes: readonly NodeObject[]): Promise<void> {
-    const { run = runCommand, workers } = this.#options;
+    const { workers } = this.#options;
     const podCidr = this.#options.podCidr.cidr;
     if (podCidr === undefined) return;
     const hostPorts = workers
       .addresses()
       .flatMap(({ pod, podIps }) => podIps.flatMap((podIp) => hostPortsOf(pod, podIp)));
-    const rules = nftRules({
+    const input = {
       podCidr,
       clusterCidr: this.#options.flags['cluster-cidr'],
       nodeIps: nodes.flatMap((node) =>
@@ -118,11 +123,35 @@ export class NodeNetwork {
       ),
       hostPorts,
       isBridgeFiltered: isBridgeFiltered(),
-    });
+    };
+    const rules = nftRules(input);
     if (rules === this.#appliedRules) return;
-    await run('nft', ['-f', '-'], rules); // NET-1
+    await this.#write(rules, input); // NET-1
     this.#appliedRules = rules;
     await this.#forgetUdp(hostPorts.filter(({ protocol }) => protocol === 'udp'));
+  }
+
+  async #write(rules: string, input: RulesInput): Promise<void> {
+    const { log, run = runCommand } = this.#options;
+    if (this.#tool !== 'iptables') {
+      try {
+        await run('nft', ['-f', '-'], rules);
+        this.#tool = 'nft';
+        return;
+      } catch (err) {
+        if (this.#tool === 'nft') throw err;
+        log.info('nftables does not work, so iptables is tried', { err });
+      }
+    }
+    for (const podCidr of splitList(input.podCidr)) {
+      const tool = ipFamilyOf(podCidr) === 'IPv4' ? 'iptables' : 'ip6tables';
+      await run(`${tool}-restore`, ['--wait', '--noflush'], iptablesRules(podCidr, input));
+      for (const hook of IPTABLES_HOOKS) {
+        const change = (verb: string) => run(tool, ['--wait', '-t', 'nat', verb, ...hook]);
+        await change('-C').catch(() => change('-A'));
+      }
+    }
+    this.#tool = 'iptables';
   }
 
   /** Rules only apply to new flows, so a UDP client that reuses its port would never reach the new pod behind a host port. */

@@ -84,7 +84,11 @@ export function nodeFacts(
     hostIps,
     quantities: { capacity, allocatable },
     allocatable: resourceAmounts(allocatable),
-    size: { ...sizeOf(capacity), oomScoreMin: machine.oomScoreMin },
+    size: {
+      ...sizeOf(capacity),
+      oomScoreMin: machine.oomScoreMin,
+      missingControllers: flags['missing-cgroup-controllers'],
+    },
     unreserved: sizeOf(unreserved),
     reservedCpus,
     allowedSysctls: parseAllowedSysctls(flags['allowed-unsafe-sysctls']),

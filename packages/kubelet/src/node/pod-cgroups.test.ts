@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
+import { containerResources } from '../core/resources.ts';
 import type { PodObject } from '../core/types.ts';
 import { PodCgroups } from './pod-cgroups.ts';
 
@@ -18,6 +19,25 @@ const idle = pod('idle', {});
 const equal = pod('equal', { containers: [{ name: 'c', resources: { limits, requests: limits } }] });
 const partly = pod('partly', {
   containers: [{ name: 'a', resources: { limits, requests: limits } }, { name: 'b' }],
+});
+
+test('without the memory controller, only CPU settings reach the cgroups and the runtime', async (t) => {
+  const mount = await mkdtemp(join(tmpdir(), 'cgroups-'));
+  t.after(() => rm(mount, { recursive: true }));
+  const size = { cpuMillis: 4000, memoryBytes: 2 ** 32, missingControllers: ['memory'] };
+  const cgroups = new PodCgroups({
+    root: '/',
+    log: silentLogger,
+    mount,
+    pods: () => [equal],
+    size,
+    allocatable: size,
+  });
+  assert.equal(await cgroups.prepare(equal), '/kubepods/podequal');
+  assert.equal(cgroups.parentOf(equal), '/kubepods/podequal');
+  assert.deepEqual(await readdir(mount), ['cpu']);
+  const resources = equal.spec.containers.map((container) => containerResources(equal, container, size));
+  assert.deepEqual(resources, [{ cpuShares: 1024, cpuQuotaUs: 100_000, oomScoreAdj: 0 }]);
 });
 
 for (const version of [1, 2]) {

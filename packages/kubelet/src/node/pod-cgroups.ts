@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import {
@@ -31,10 +31,14 @@ export interface PodCgroupsOptions {
 
 const POD_UID = /^pod(.+)$/;
 
+function controllersOf({ missingControllers = [] }: NodeSize): string[] {
+  return ['memory', 'cpu'].filter((name) => !missingControllers.includes(name));
+}
+
 /** Returns undefined if pods have no cgroups. */
 export function podCgroups({ facts, log, workers }: KubeletContext): PodCgroups | undefined {
   const { cgroupRoot: root, size, unreserved: allocatable } = facts;
-  if (root === undefined) return undefined;
+  if (root === undefined || controllersOf(size).length === 0) return undefined;
   return new PodCgroups({ root, log, size, allocatable, pods: () => workers.admitted() });
 }
 
@@ -44,6 +48,7 @@ export class PodCgroups {
   readonly #parent: string;
   readonly #mount: string;
   readonly #isUnified: boolean;
+  readonly #controllers: readonly string[];
   /** The weight of the burstable class when the classes were last written. */
   #burstableShares: number | undefined;
   /** The cgroups that already delegate controllers to their children. */
@@ -54,6 +59,7 @@ export class PodCgroups {
     this.#parent = join('/', options.root, 'kubepods');
     this.#mount = options.mount ?? '/sys/fs/cgroup';
     this.#isUnified = existsSync(join(this.#mount, 'cgroup.controllers'));
+    this.#controllers = controllersOf(options.size);
   }
 
   /** Limits all pods together to the allocatable resources. Returns false if the node does not permit that. */
@@ -109,7 +115,7 @@ export class PodCgroups {
   /** The memory that the pod uses, including its volumes in memory. Undefined if it has no cgroup. */
   async memoryUsage(pod: PodObject): Promise<number | undefined> {
     const cgroup = this.parentOf(pod);
-    if (cgroup === undefined) return undefined;
+    if (cgroup === undefined || !this.#controllers.includes('memory')) return undefined;
     const file = this.#isUnified ? 'memory.current' : 'memory.usage_in_bytes';
     return Number(await readFile(join(this.#folder(cgroup), file), 'utf8'));
   }
@@ -147,7 +153,7 @@ export class PodCgroups {
   }
 
   #folder(cgroup: string): string {
-    return join(this.#mount, this.#isUnified ? '' : 'memory', cgroup);
+    return join(this.#mount, this.#isUnified ? '' : (this.#controllers[0] ?? ''), cgroup);
   }
 
   async #weighClasses(): Promise<void> {
@@ -160,7 +166,9 @@ export class PodCgroups {
   }
 
   async #write(cgroup: string, settings: CgroupSettings): Promise<void> {
-    const files = cgroupFiles(settings, cgroup, this.#isUnified ? 2 : 1);
+    const files = cgroupFiles(settings, cgroup, this.#isUnified ? 2 : 1).filter(([file]) =>
+      this.#controllers.some((name) => basename(file).startsWith(name)),
+    );
     for (const [folder, own] of Map.groupBy(files, ([file]) => dirname(file))) {
       const isNew = (await mkdir(join(this.#mount, folder), { recursive: true })) !== undefined;
       for (const [file, value] of own) {
@@ -180,7 +188,13 @@ export class PodCgroups {
     const parts = dirname(cgroup).split('/').filter(Boolean);
     for (let depth = 0; depth <= parts.length; depth++) {
       const file = join(this.#mount, ...parts.slice(0, depth), 'cgroup.subtree_control');
-      await writeFile(file, '+cpu +memory');
+      await writeFile(
+        file,
+        this.#controllers
+          .map((name) => `+${name}`)
+          .toSorted()
+          .join(' '),
+      );
     }
     this.#delegating.add(dirname(cgroup));
   }

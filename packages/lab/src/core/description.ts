@@ -3,6 +3,7 @@
  * and for each mode. They are interpreted here, so that other code can ask for what it needs instead of for a mode. Pure.
  */
 import { UsageError } from '@kubelab/component-base';
+import type { Gap } from './gaps.ts';
 import {
   type DriverName,
   type JoinedLab,
@@ -126,6 +127,8 @@ interface RequiredCapabilities {
 
 export interface LabDescription extends DriverCapabilities, RequiredCapabilities {
   readonly members: readonly MemberDescription[];
+  /** The kernel features that nodes run without. */
+  readonly gaps: readonly Gap[];
   /** The name of the lab whose cluster the nodes belong to. It differs from the plan's name for a node that joined. */
   readonly cluster: string;
   /** The driver, as `kubelab labs` shows it. */
@@ -176,6 +179,7 @@ function resolve(plan: LabPlan): LabDescription {
   return {
     ...driver,
     members,
+    gaps: plan.gaps ?? [],
     cluster: plan.joined?.lab ?? plan.name,
     label: managesMembers ? plan.driver : 'compose',
     runtime: driver.hasContainers ? (plan.runtime ?? 'docker') : 'hollow',

@@ -1,5 +1,6 @@
 /** A lab's plan lists its members and their addresses. `planning.ts` creates it, and it is stored in the lab's folder. Pure. */
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
+import type { Gap } from './gaps.ts';
 import type { KindAddons } from './kind-addons.ts';
 import type { KubeProxyOptions } from './kube-proxy-options.ts';
 import type {
@@ -67,6 +68,8 @@ export interface LabPlan extends PartChoices, LabOptions, KindAddons {
   readonly driver: DriverName;
   /** True if the nodes are hollow only because no other driver worked when the lab was made. */
   readonly isFallback?: boolean | undefined;
+  /** What the machine lacked when the lab was created. */
+  readonly gaps?: readonly Gap[] | undefined;
   /** True if the members share one process, except for real nodes. */
   readonly light?: boolean | undefined;
   readonly timings: Timings;

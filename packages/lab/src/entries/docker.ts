@@ -6,6 +6,7 @@ export {
   sharedVolumeName,
   volumeMount,
 } from '../drivers/docker/containers.ts';
+export { engineGaps, threadedObstacle } from '../drivers/engine-gaps.ts';
 export { DockerDriver } from '../drivers/docker/driver.ts';
 export { docker, tryDocker } from '../drivers/docker/engine.ts';
 export { ensureImage, removeImages } from '../drivers/docker/image.ts';

@@ -42,6 +42,7 @@ export {
   OF_DESKTOP,
   type ProxyFiles,
 } from '../drivers/docker/core/engine-registries.ts';
+export { BRIDGE_GAP, controllerGap, effectOf, type Feature, type Gap, gapsNotice } from '../core/gaps.ts';
 export { CONTROLLERS } from '../drivers/docker/core/rootless.ts';
 export { IP_FAMILIES, labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
 export {

@@ -10,6 +10,8 @@ export {
   type SharedSpec,
   type Spawn,
 } from '../processes/process-manager.ts';
+export { findIptables } from '../iptables.ts';
+export { missingControllers } from '../processes/cgroups.ts';
 export { endLeftovers, recordPids } from '../processes/leftovers.ts';
 export { spawnProcess } from '../processes/spawn.ts';
 export { startProxy, stopProxy } from '../proxy/control.ts';

@@ -21,12 +21,22 @@ export function cgroupFolders(name: string): string[] {
     .map((entry) => join(ROOT, entry.name, name));
 }
 
-/** Freezes or thaws every process in the cgroup and below it. */
-export function setFrozen(name: string, frozen: boolean): void {
+/** The controllers for resource limits that the cgroup lacks. */
+export function missingControllers(name: string): ('cpu' | 'memory')[] {
+  const files = isUnified()
+    ? { cpu: join(name, 'cpu.max'), memory: join(name, 'memory.max') }
+    : { cpu: join('cpu', name, 'cpu.cfs_quota_us'), memory: join('memory', name, 'memory.limit_in_bytes') };
+  return (['cpu', 'memory'] as const).filter((controller) => !existsSync(join(ROOT, files[controller])));
+}
+
+/** Freezes or thaws every process in the cgroup and below it. Returns false if there is no such cgroup. */
+export function setFrozen(name: string, frozen: boolean): boolean {
   const [path, value] = isUnified()
     ? [join(ROOT, name, 'cgroup.freeze'), frozen ? '1' : '0']
     : [join(ROOT, 'freezer', name, 'freezer.state'), frozen ? 'FROZEN' : 'THAWED'];
-  if (existsSync(path)) writeFileSync(path, value);
+  if (!existsSync(path)) return false;
+  writeFileSync(path, value);
+  return true;
 }
 
 /** Removes the cgroup with everything below it, except groups that still contain processes. */
@@ -43,6 +53,6 @@ function removeTree(folder: string): void {
   try {
     rmdirSync(folder);
   } catch (error) {
-    if (!hasCode(error, 'EBUSY', 'ENOENT')) throw error;
+    if (!hasCode(error, 'EBUSY', 'ENOENT', 'EROFS', 'EACCES')) throw error;
   }
 }

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn as spawnChild } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
+import { attempt } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
 import { setFrozen } from './cgroups.ts';
 import type { ProcessSpec, RunningProcess } from './process-manager.ts';
@@ -30,6 +31,10 @@ export function spawnProcess(
   const target = pid === undefined || spec.sharesGroup === true ? pid : -pid;
   const send = (signal: NodeJS.Signals) => sendSignal(target, signal);
   const { cgroup } = spec;
+  const freeze = (signal: 'SIGSTOP' | 'SIGCONT') => {
+    if (cgroup === undefined) send(signal);
+    else if (!setFrozen(cgroup, signal === 'SIGSTOP') && pid !== undefined) signalDescendants(pid, signal);
+  };
   return {
     pid: pid ?? 0,
     ended,
@@ -40,9 +45,22 @@ export function spawnProcess(
       if (signal === 'SIGKILL' && cgroup !== undefined) setFrozen(cgroup, false);
       send(signal);
     },
-    pause: () => (cgroup === undefined ? send('SIGSTOP') : setFrozen(cgroup, true)),
-    resume: () => (cgroup === undefined ? send('SIGCONT') : setFrozen(cgroup, false)),
+    pause: () => freeze('SIGSTOP'),
+    resume: () => freeze('SIGCONT'),
   };
+}
+
+/** Reaches the pods of a node that has no cgroup. They have process groups of their own. */
+function signalDescendants(pid: number, signal: NodeJS.Signals): void {
+  // A process may exit at any time.
+  const children = (attempt(() => readdirSync(`/proc/${pid}/task`)) ?? []).flatMap(
+    (thread) =>
+      attempt(() => readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8'))?.match(/\d+/g) ?? [],
+  );
+  for (const child of children.map(Number)) {
+    sendSignal(child, signal);
+    signalDescendants(child, signal);
+  }
 }
 
 /** The log may fail to open on a full disk. The member then runs without a log. */

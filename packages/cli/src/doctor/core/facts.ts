@@ -1,5 +1,5 @@
 import type { Probe } from '@kubelab/lab';
-import type { DriverName, Engine, Host, ProxyFiles } from '@kubelab/lab/plan';
+import type { DriverName, Engine, Gap, Host, Obstacle, ProxyFiles } from '@kubelab/lab/plan';
 
 /** The facts about a machine. A field is absent if it could not be determined. */
 export interface Facts {
@@ -8,7 +8,13 @@ export interface Facts {
   /** Whether the user wants to try an unsupported container engine. */
   readonly triesAnyEngine?: boolean | undefined;
   /** `missing` lists the tools that `up` would install. */
-  readonly netns: Probe & { readonly missing?: readonly string[] | undefined };
+  readonly netns: Probe & {
+    readonly missing?: readonly string[] | undefined;
+    readonly isRestricted?: boolean | undefined;
+    readonly gaps?: readonly Gap[] | undefined;
+  };
+  /** Present if the engine runs, but in a cgroup that cannot hold nodes. */
+  readonly threaded?: Obstacle | undefined;
   /** The driver that was asked for, or that of the lab. Absent means the first that works. */
   readonly driver?: DriverName | undefined;
   /** Whether the lab has hollow nodes only because nothing else worked when it was made. */
@@ -54,6 +60,8 @@ export interface KernelFacts {
   readonly filtersBridges?: boolean | undefined;
   /** The entries of `MODULES` that are neither built into the kernel nor installed. */
   readonly missingModules?: readonly string[] | undefined;
+  /** True in a container or a user namespace, or without installed modules. The user cannot load modules or set kernel arguments there. */
+  readonly isFixed?: boolean | undefined;
 }
 
 export interface SubordinateIds {

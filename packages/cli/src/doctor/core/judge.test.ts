@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { type EngineAnswers, hidePassword, type Host, readEngine, socketOf } from '@kubelab/lab/plan';
+import {
+  BRIDGE_GAP,
+  controllerGap,
+  type EngineAnswers,
+  hidePassword,
+  type Host,
+  readEngine,
+  socketOf,
+} from '@kubelab/lab/plan';
 import { answers, ENGINES, failing, FEDORA, GIB, MAC, rootless, UBUNTU, WSL2 } from '../testing/machines.ts';
 import type { Facts, KernelFacts, Level } from './facts.ts';
 import { judge } from './judge.ts';
@@ -240,10 +248,28 @@ const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>,
     /kubelab down --name old.*kubelab up --name old/,
   ],
   [
-    'a kernel without the memory controller is wrong',
+    'a kernel without the memory controller is warned of',
     ubuntu({ kernel: { controllers: ['cpu', 'pids'] } }),
-    { cgroups: 'wrong' },
+    { cgroups: 'warning' },
     /cgroup_enable=memory/,
+  ],
+  [
+    'a sandbox gets nodes in namespaces although Docker runs, and no advice about its kernel',
+    ubuntu({
+      netns: {
+        ok: true,
+        gaps: [controllerGap('memory'), { feature: 'nftables', why: 'nftables does not work' }, BRIDGE_GAP],
+      },
+      kernel: { controllers: [], isFixed: true },
+    }),
+    { cgroups: 'warning', netfilter: 'warning', modules: 'warning' },
+    /^(?!.*(modprobe|cgroup_enable)).*netns driver.*memory limits are not enforced.*work through iptables/s,
+  ],
+  [
+    'Docker in a threaded cgroup leaves a user who is not root with hollow nodes',
+    ubuntu({ threaded: { why: 'the cgroup is threaded', mend: 'run kubelab as root' } }),
+    { nodes: 'wrong' },
+    /only hollow nodes.*threaded.*run kubelab as root/s,
   ],
   ['one GiB is too little', ubuntu({ kernel: { memoryBytes: GIB } }), { memory: 'wrong' }, /--nodes 1/],
   [

@@ -5,9 +5,11 @@ import {
   type Obstacle,
   refusalOf,
 } from '@kubelab/lab/plan';
+import { realNodesAdvice, reasonAgainstDocker, sharesKernel } from '../../core/restrictions.ts';
 import { certificates } from './certificate-row.ts';
 import { type Facts, fine, type Row, type Verdict, wantsHollowNodes } from './facts.ts';
-import { cgroups, disk, inotify, memory, modules, selinux, wsl } from './kernel-rows.ts';
+import { cgroups, modules, netfilter, overlay, userns } from './gap-rows.ts';
+import { disk, inotify, memory, selinux, wsl } from './kernel-rows.ts';
 import { firewall, mtu, ports, proxy, routes } from './network-rows.ts';
 import { rootless, subids } from './rootless-rows.ts';
 import { buildx, clock, compose, engine, kubectl } from './tool-rows.ts';
@@ -28,10 +30,13 @@ const FOR_REAL_NODES: Readonly<Record<string, Check>> = {
   cgroups,
   subids,
   rootless,
+  userns,
   memory,
   disk,
+  overlay,
   inotify,
   modules,
+  netfilter,
   firewall,
   selinux,
   proxy,
@@ -56,23 +61,28 @@ function refusal({ engine, triesAnyEngine }: Facts): Obstacle | undefined {
 }
 
 /** The driver that `up` would choose. An unsupported engine does not make it fall back to another driver. */
-function bestDriver({ engine, netns }: Facts): DriverName {
-  if (engine.state === 'running' || engine.state === 'podman') return 'docker';
+function bestDriver({ engine, netns, threaded }: Facts): DriverName {
+  const isRuledOut =
+    threaded !== undefined || (sharesKernel(engine) && reasonAgainstDocker(netns.gaps ?? []) !== undefined);
+  if ((engine.state === 'running' || engine.state === 'podman') && !isRuledOut) return 'docker';
   return netns.ok || netns.missing !== undefined ? 'netns' : 'hollow';
 }
 
 function nodes(facts: Facts, driver: DriverCapabilities): Verdict {
-  const { engine, netns, isFallback, nameFlag = '' } = facts;
+  const { engine, netns, threaded, isFallback, nameFlag = '' } = facts;
   if (wantsHollowNodes(facts)) return fine('hollow, as requested');
   const found = driver.needsEngine ? 'Docker containers (docker driver)' : 'Linux namespaces (netns driver)';
-  const isUsable = (engine.state === 'running' || engine.state === 'podman') && refusal(facts) === undefined;
+  const isUsable =
+    (engine.state === 'running' || engine.state === 'podman') &&
+    refusal(facts) === undefined &&
+    threaded === undefined;
   if (!driver.hasContainers || (driver.needsEngine && !isUsable)) {
     const asRoot = facts.host.platform === 'linux' ? ', or as root run "kubelab up --driver netns"' : '';
     return {
       level: 'wrong',
       found: driver.hasContainers ? 'none' : 'only hollow nodes, which run no containers',
-      problem: `the engine cannot be used${netns.ok ? '' : `; ${netns.why}`}`,
-      mend: `fix the engine${asRoot}`,
+      problem: `${threaded?.why ?? 'the engine cannot be used'}${netns.ok ? '' : `; ${netns.why}`}`,
+      mend: realNodesAdvice(threaded ?? { mend: `fix the engine${asRoot}` }, netns),
     };
   }
   if (driver.usesHostPrograms && !netns.ok) {

@@ -1,6 +1,6 @@
 /** The rows about the kernel on which nodes run, which may be that of the engine's virtual machine. Pure. */
-import { CONTROLLERS, type DriverCapabilities, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
-import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
+import { type DriverCapabilities, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
+import { type Facts, fine, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;
 /** An idle default lab uses about 700 MB with its container engines (bench/README.md). A 4 GiB machine reports somewhat less than 4 GiB. */
@@ -22,25 +22,13 @@ export function vmOf({ engine }: Facts, driver: DriverCapabilities): string | un
   return driver.needsEngine && engine.state === 'running' && !engine.isHere ? engine.mode : undefined;
 }
 
-function asRoot(command: string, facts: Facts, driver: DriverCapabilities): string {
+export function asRoot(command: string, facts: Facts, driver: DriverCapabilities): string {
   const vm = vmOf(facts, driver);
   if (vm === 'colima') return `run "colima ssh -- sudo ${command}"`;
   // Under WSL, Docker Desktop has the kernel of this distribution.
   return vm === undefined || isWsl(facts.host)
     ? `run "sudo ${command}"`
     : `run "${command}" as root in the engine's virtual machine`;
-}
-
-export function cgroups({ kernel: { cgroupVersion, controllers } }: Facts): Verdict | undefined {
-  if (cgroupVersion === undefined || controllers === undefined) return undefined;
-  const missing = CONTROLLERS.filter((name) => !controllers.includes(name));
-  if (missing.length === 0) return fine(`v${cgroupVersion} with ${CONTROLLERS.join(', ')}`);
-  return {
-    level: 'wrong',
-    found: `v${cgroupVersion} without ${missing.join(', ')}`,
-    problem: 'resource limits cannot be enforced, and the usage of nodes and pods cannot be measured',
-    mend: `add "${missing.map((name) => `cgroup_enable=${name}`).join(' ')}" to the kernel's command line and restart the machine`,
-  };
 }
 
 export function memory(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
@@ -99,30 +87,10 @@ export function inotify(facts: Facts, driver: DriverCapabilities): Verdict | und
     level: isTooLow ? 'warning' : 'note',
     found,
     problem: 'all nodes and pods share them, and many pods can fail with "too many open files"',
-    mend: asRoot(`sysctl -w ${settings.join(' ')}`, facts, driver),
-  };
-}
-
-export function modules(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
-  const { missingModules, filtersBridges } = facts.kernel;
-  if (missingModules !== undefined && missingModules.length > 0) {
-    return {
-      level: 'wrong',
-      found: `this kernel lacks ${missingModules.join(', ')}`,
-      problem: 'nodes need them for containers, the pod network and Services',
-      mend: isWsl(facts.host)
-        ? 'run "wsl --update" in Windows'
-        : 'install all kernel modules; on Ubuntu, run "sudo apt-get install linux-modules-extra-$(uname -r)"',
-    };
-  }
-  if (filtersBridges === undefined) return undefined;
-  if (filtersBridges)
-    return fine(['br_netfilter', ...(missingModules === undefined ? [] : MODULES)].join(', '));
-  return {
-    level: 'warning',
-    found: 'br_netfilter is not loaded',
-    problem: 'NetworkPolicies are not enforced between pods on the same node',
-    mend: asRoot('modprobe br_netfilter', facts, driver),
+    mend:
+      facts.netns.gaps?.some(({ feature }) => feature === 'root') === true
+        ? 'run fewer nodes and pods'
+        : asRoot(`sysctl -w ${settings.join(' ')}`, facts, driver),
   };
 }
 

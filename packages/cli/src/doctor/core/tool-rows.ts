@@ -33,12 +33,14 @@ export function engine(facts: Facts, driver: DriverCapabilities): Verdict {
   const isNeeded = !driver.usesHostPrograms && !wantsHollowNodes(facts);
   const isTried = facts.triesAnyEngine === true && refusalOf(engine) !== undefined;
   const level = isNeeded ? (isTried ? 'warning' : 'wrong') : 'note';
+  // Starting an engine is of no use where nested containers are not allowed, and it is not needed where the test node works.
+  const isAdvised = facts.netns.isRestricted !== true && (facts.netns.gaps ?? []).length === 0;
   if (engine.state !== 'running')
     return {
       level,
       found: engine.state === 'podman' ? 'podman' : 'none',
       problem: engine.why,
-      mend: engine.mend,
+      ...(isAdvised && { mend: engine.mend }),
     };
   const found = `${engine.isPodman === true ? 'podman' : 'Docker'} ${engine.version}, ${MODES[engine.mode]}, at ${engine.endpoint}`;
   const refusal = refusalOf(engine);

@@ -10,11 +10,10 @@ import { CommandError, run, tryRun } from '../../run.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
 import { ProcessDriver } from '../process-driver.ts';
 import { prepareHosts, refuseToCutPod, staticPodLog } from '../static-pods.ts';
+import { addHostRules, removeHostRules } from './host-firewall.ts';
 import { ensureLink, type LinkEnd } from './links.ts';
 import {
   addressCommands,
-  forwardRules,
-  hostRules,
   namespacesOf,
   networkNames,
   nodeCommands,
@@ -45,14 +44,7 @@ export class NetnsDriver extends ProcessDriver {
     await prepareHosts(lab);
     // Existing routes are kept, because the supervisor may have moved them to another node.
     await ensureAll(routeCommands(plan, membersOf(plan, 'node')[0], 'add'));
-    await run(['nft', '-f', '-'], hostRules(plan));
-    // firewalld has its own rules, which other rules cannot override.
-    if ((await tryRun(['firewall-cmd', '--state'])) !== undefined)
-      await run(['firewall-cmd', '--zone=trusted', `--add-interface=${networkNames(plan).uplink}`]);
-    if ((await tryRun(['iptables', '-S', 'FORWARD'])) === undefined) return;
-    for (const rule of forwardRules(plan)) {
-      if ((await tryRun(['iptables', '-C', ...rule])) === undefined) await run(['iptables', '-I', ...rule]);
-    }
+    await addHostRules(plan);
   }
 
   /** Static pods are started by writing their manifests. */
@@ -207,9 +199,7 @@ export class NetnsDriver extends ProcessDriver {
     // The veth is deleted from inside the lab's namespace, because another lab may be using the name of its host end by now.
     await tryRun(['ip', '-n', networkNames(plan).switch, 'link', 'delete', 'host']);
     for (const namespace of namespacesOf(plan)) await tryRun(['ip', 'netns', 'delete', namespace]);
-    for (const family of ['ip', 'ip6'])
-      await tryRun(['nft', 'delete', 'table', family, networkNames(plan).table]);
-    for (const rule of forwardRules(plan)) await tryRun(['iptables', '-D', ...rule]);
+    await removeHostRules(plan);
   }
 }
 

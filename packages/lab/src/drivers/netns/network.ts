@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { splitList } from '@kubelab/component-base/ip';
 import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hasIpv6, memberAddresses, memberCidrIpv6, memberIpv6 } from '../../core/ip-family.ts';
@@ -147,6 +148,43 @@ export function hostRules(plan: LabPlan): string {
   ];
   const six = hasIpv6(plan) ? rules('ip6', memberCidrIpv6(plan)) : [];
   return [...rules('ip', plan.memberCidr), ...six].join('\n');
+}
+
+/** A rule that tells a kernel without nftables from one that rejects `hostRules` for another reason. */
+export const NFT_TRIAL =
+  'add table ip kubelab; add chain ip kubelab out { type nat hook postrouting priority 100; }; ' +
+  'add rule ip kubelab out ct status dnat masquerade';
+
+/** The firewall and the masquerading of `hostRules` for iptables: a script for the lab's own chain, and rules for built-in ones. */
+export function iptablesHostRules(plan: LabPlan) {
+  const { table, uplink } = networkNames(plan);
+  // A chain's name has at most 28 characters.
+  const chain = `KUBELAB-${createHash('sha256').update(table).digest('hex').slice(0, 16)}`;
+  const inbound = [
+    '-m conntrack --ctstate ESTABLISHED,RELATED,DNAT -j RETURN',
+    ...LOCAL_INTERFACES.map((name) => `-i ${name.replace('*', '+')} -j RETURN`),
+    '-j DROP',
+  ];
+  const script = [
+    '*filter',
+    `:${chain} - [0:0]`,
+    ...inbound.map((rule) => `-A ${chain} ${rule}`),
+    'COMMIT\n',
+  ].join('\n');
+  const rules = (program: string, cidr: string) => ({
+    program,
+    chain,
+    script,
+    hooks: [
+      ['INPUT', '-d', cidr, '-j', chain],
+      ['FORWARD', '-o', uplink, '-j', chain],
+      ['POSTROUTING', '-t', 'nat', '-s', cidr, '!', '-d', cidr, '-j', 'MASQUERADE'],
+    ],
+  });
+  return [
+    rules('iptables', plan.memberCidr),
+    ...(hasIpv6(plan) ? [rules('ip6tables', memberCidrIpv6(plan))] : []),
+  ];
 }
 
 /**

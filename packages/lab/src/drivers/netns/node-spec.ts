@@ -12,6 +12,17 @@ import { nodeNamespace } from './network.ts';
 /** This file exists on a node once it sees only the machine's program folders. `own-files.sh` creates it. */
 export const ALLOWLIST_MARK = '/run/kubelab/allowlist';
 
+const INIT = fileURLToPath(new URL('init.sh', import.meta.url));
+
+/** The arguments of `unshare` that start a node. The node's main command follows them. */
+export function nodeEntry(
+  node: Readonly<Record<'name' | 'namespace' | 'cgroup' | 'data' | 'hidden', string>>,
+): string[] {
+  const namespaces = ['--pid', '--mount', '--uts', '--ipc', '--fork', '--kill-child=KILL', '--mount-proc'];
+  const enterNetwork = ['nsenter', `--net=/run/netns/${node.namespace}`];
+  return [...namespaces, ...enterNetwork, 'sh', INIT, node.name, node.cgroup, node.data, node.hidden];
+}
+
 export function nodeCgroup(lab: DriverLab, node: MemberPlan): string {
   return `kubelab-${machineName(lab.plan)}/${node.name}`;
 }
@@ -25,17 +36,20 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const cgroup = nodeCgroup(lab, node);
   const paths = { config: folder.config(node.name), data: folder.data(node.name) };
   const entry = kubelabCommand([...memberCommand(plan, node, paths), `--cgroup-parent=/${cgroup}`]);
-  const init = fileURLToPath(new URL('init.sh', import.meta.url));
   // Nodes with a part of the control plane need the files of the members that run there.
   const hidden = controlPlaneNodes(plan).has(node.name) ? '' : folder.path;
-  const namespaces = ['--pid', '--mount', '--uts', '--ipc', '--fork', '--kill-child=KILL', '--mount-proc'];
-  const enterNetwork = ['nsenter', `--net=/run/netns/${nodeNamespace(plan, node)}`];
-  const setUp = ['sh', init, node.name, cgroup, folder.data(node.name), hidden];
+  const start = nodeEntry({
+    name: node.name,
+    namespace: nodeNamespace(plan, node),
+    cgroup,
+    data: paths.data,
+    hidden,
+  });
   return {
     command: 'unshare',
-    args: [...namespaces, ...enterNetwork, ...setUp, entry.command, ...entry.args],
+    args: [...start, entry.command, ...entry.args],
     env: {
-      KUBELAB_ALLOWED: findMember(plan, LESSON_NODES[0]) === undefined ? '' : ownCode(init).join('\n'),
+      KUBELAB_ALLOWED: findMember(plan, LESSON_NODES[0]) === undefined ? '' : ownCode(INIT).join('\n'),
       KUBELAB_MOUNTS: (node.node?.mounts ?? []).map((mount) => hostPathOf(mount, folder.path)).join('\n'),
       KUBELAB_BUNDLES:
         entry.args.flatMap((word) => /^\/.*\/\.cache\/members(?=\/)/.exec(word) ?? [])[0] ?? '',

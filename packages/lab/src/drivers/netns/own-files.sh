@@ -24,12 +24,18 @@ must cd -P "$data/stage"
 must mkdir root lower kept
 must mount --bind .. kept
 
+in_user_namespace=
+[ ! -e /proc/self/uid_map ] || grep -q 4294967295 /proc/self/uid_map || in_user_namespace=yes
+
 lower_root=/ lower_etc=/etc
 if [ -n "${KUBELAB_ALLOWED:-}" ]; then
   mask=$(umask)
   umask 022
   . "$scripts/allowlist.sh"
   umask "$mask"
+  lower_root=base lower_etc=base-etc
+elif [ -n "$in_user_namespace" ]; then
+  . "$scripts/locked-mounts.sh"
   lower_root=base lower_etc=base-etc
 fi
 
@@ -38,7 +44,7 @@ overlay() { # folder of the machine, folder for what is written, place
     mkdir -p "kept/$2" && chmod --reference="$1/" "kept/$2" && chown --reference="$1/" "kept/$2" || return
   fi
   mkdir -p "kept/$2.work" && mount --bind "$1" lower || return
-  mount -t overlay -o "lowerdir=lower,upperdir=kept/$2,workdir=kept/$2.work,index=off" kubelab-node "$3"
+  mount -t overlay -o "lowerdir=lower,upperdir=kept/$2,workdir=kept/$2.work,index=off${in_user_namespace:+,userxattr}" kubelab-node "$3"
   code=$?
   umount lower
   return $code

@@ -1,24 +1,112 @@
-/** Checks whether this machine can run the `netns` driver. */
+/** Checks whether this machine can run the `netns` driver, and finds the features that its nodes would lack. */
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { CommandError, run } from '../../run.ts';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { errorMessage } from '@kubelab/component-base';
+import { controllerGap, type Gap, isFeature } from '../../core/gaps.ts';
+import { labHome } from '../../folder/folder.ts';
+import { missingControllers, removeCgroup } from '../../processes/cgroups.ts';
+import { CommandError, run, tryRun } from '../../run.ts';
 import { missingTools } from '../../tools.ts';
 import type { Probe } from '../driver.ts';
+import { NFT_TRIAL } from './network.ts';
+import { nodeEntry } from './node-spec.ts';
 
-const TOOLS = ['ip', 'nft', 'unshare', 'nsenter', 'setpriv', 'dockerd', 'containerd', 'runc', 'docker'];
+const TOOLS = ['ip', 'unshare', 'nsenter', 'setpriv', 'dockerd', 'containerd', 'runc', 'docker'];
+const CAP_SYS_ADMIN = 21n;
+/** Images use IDs up to that of the user `nobody`. */
+const IDS_MIN = 65_536;
+/** The number of IDs outside of user namespaces. */
+const ALL_IDS = 2 ** 32 - 1;
+const TRIAL_MS = 120_000;
 
-/** Whether this machine can run nodes in namespaces. `missing` lists the tools that can be installed. */
-export async function probeNetns(): Promise<Probe & { readonly missing?: readonly string[] }> {
+export type NetnsProbe = Probe & {
+  /** The tools that can be installed. */
+  readonly missing?: readonly string[] | undefined;
+  /** True if the user is root, but a container or a sandbox does not allow what nodes need. */
+  readonly isRestricted?: boolean | undefined;
+  readonly gaps?: readonly Gap[] | undefined;
+};
+
+/** Whether the user has the privileges and the tools to run nodes in namespaces. */
+export async function probeNetns(): Promise<NetnsProbe> {
   if (process.platform !== 'linux') return { ok: false, why: 'network namespaces need Linux' };
   if (process.getuid?.() !== 0) return { ok: false, why: 'network namespaces need root' };
-  if (!(await hasAdminCapability())) return { ok: false, why: 'the CAP_SYS_ADMIN capability is missing' };
+  if (!(await hasAdminCapability())) return restricted('the CAP_SYS_ADMIN capability is missing');
+  const ids = await mappedIds();
+  if (ids < IDS_MIN)
+    return restricted(`images need ${IDS_MIN} user and group IDs, but this user namespace has ${ids}`);
   const missing = await missingTools(TOOLS);
-  if (missing.length > 0) return { ok: false, why: `not installed: ${missing.join(', ')}`, missing };
-  if (!existsSync('/sys/fs/cgroup')) return { ok: false, why: 'no cgroups are mounted at /sys/fs/cgroup' };
-  return { ok: true };
+  return missing.length > 0
+    ? { ok: false, why: `not installed: ${missing.join(', ')}`, missing }
+    : { ok: true };
 }
 
-const CAP_SYS_ADMIN = 21n;
+/** Like `probeNetns`, but also starts a temporary node in the way that a lab would, and tries each feature there. */
+export async function tryNode(): Promise<NetnsProbe> {
+  const probe = await probeNetns();
+  if (!probe.ok) return probe;
+  const name = `kubelab.probe-${randomBytes(4).toString('hex')}`;
+  const cgroup = `${name}/node`;
+  await using cleanup = new AsyncDisposableStack();
+  const step = (what: string, words: readonly string[]) =>
+    run(words, undefined, TRIAL_MS).catch((error: unknown) => {
+      throw new Error(`${what}: ${error instanceof CommandError ? lastLines(error) : errorMessage(error)}`);
+    });
+  try {
+    // This changes nothing, but needs the same privilege as adding the lab's interface.
+    await step("cannot configure this machine's network", ['ip', 'link', 'set', 'dev', 'lo']);
+    await step('cannot create a network namespace', ['ip', 'netns', 'add', name]);
+    cleanup.defer(async () => void (await tryRun(['ip', 'netns', 'delete', name])));
+    const folder = await mkdtemp(join(existingParent(resolve(labHome())), '.kubelab-probe-'));
+    cleanup.defer(() => rm(folder, { recursive: true, force: true }));
+    cleanup.defer(() => removeCgroup(name));
+    const data = join(folder, 'data/probe');
+    const node = nodeEntry({ name: 'probe', namespace: name, cgroup, data, hidden: folder });
+    const script = fileURLToPath(new URL('probe.sh', import.meta.url));
+    const words = [
+      'env',
+      'KUBELAB_CONTROLLERS=cpu memory',
+      'unshare',
+      ...node,
+      'sh',
+      script,
+      data,
+      NFT_TRIAL,
+    ];
+    const found = readGaps(await step('a test node failed', words));
+    const controllers = found.some(({ feature }) => feature === 'cgroups') ? [] : missingControllers(cgroup);
+    const userNamespace: Gap[] =
+      (await mappedIds()) < ALL_IDS
+        ? [{ feature: 'root', why: 'the user is root only in a user namespace' }]
+        : [];
+    return { ok: true, gaps: [...controllers.map(controllerGap), ...found, ...userNamespace] };
+  } catch (error) {
+    return restricted(errorMessage(error));
+  }
+}
+
+function restricted(why: string): NetnsProbe {
+  return { ok: false, why, isRestricted: true };
+}
+
+function readGaps(output: string): Gap[] {
+  return [...output.matchAll(/^lacks (\S+) (.+)$/gm)].flatMap(([, feature = '', why = '']) =>
+    isFeature(feature) ? [{ feature, why }] : [],
+  );
+}
+
+/** A script's own message follows that of the tool which failed. */
+function lastLines({ stderr, message }: CommandError): string {
+  const lines = stderr.split('\n').filter((line) => /^(?!warning:)\S/.test(line));
+  return lines.slice(-2).join('; ').replaceAll('error: ', '') || message;
+}
+
+function existingParent(path: string): string {
+  return existsSync(path) ? path : existingParent(dirname(path));
+}
 
 async function hasAdminCapability(): Promise<boolean> {
   const status = await readFile('/proc/self/status', 'utf8');
@@ -26,26 +114,12 @@ async function hasAdminCapability(): Promise<boolean> {
   return ((BigInt(`0x${mask}`) >> CAP_SYS_ADMIN) & 1n) === 1n;
 }
 
-/**
- * Kernel features that Services need, written as kube-proxy uses them. With `--check` the kernel validates the rules and changes nothing.
- */
-const RULES = `table ip kubelab_probe {
-  chain services { type nat hook prerouting priority -100; fib daddr type local tcp dport 1 dnat to 127.0.0.1:1; }
-  chain spread { numgen random mod 2 vmap { 0 : accept, 1 : accept }; }
-}
-`;
-
-/** Whether the kernel and `nft` support the rules of Services. Kernels of Docker Desktop and other LinuxKit machines lack some features. */
-export async function checkKernel(): Promise<Probe> {
-  try {
-    await run(['nft', '--check', '--file', '-'], RULES);
-    return { ok: true };
-  } catch (error) {
-    if (!(error instanceof CommandError)) throw error;
-    const said = error.stderr.split('\n')[0]?.replace(/^.*Error: /, '') ?? '';
-    return {
-      ok: false,
-      why: `this kernel lacks nftables features that Services need (numgen and fib, available in Linux 5.13 with nft 1.0.1): ${said}`,
-    };
-  }
+/** The number of user IDs or group IDs in this user namespace, whichever is less. */
+async function mappedIds(): Promise<number> {
+  const count = async (file: string) => {
+    // A kernel without user namespaces has no such file.
+    const map = await readFile(`/proc/self/${file}`, 'utf8').catch(() => `0 0 ${ALL_IDS}`);
+    return [...map.matchAll(/\d+$/gm)].reduce((sum, [size]) => sum + Number(size), 0);
+  };
+  return Math.min(await count('uid_map'), await count('gid_map'));
 }

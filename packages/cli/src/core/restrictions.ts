@@ -1,0 +1,45 @@
+/** Decisions about machines that lack kernel features, shared by `up` and `doctor`. Pure. */
+import { UsageError } from '@kubelab/component-base';
+import type { Engine, Feature, Gap, LabRequest, Obstacle } from '@kubelab/lab/plan';
+
+/** Whether the engine's containers have the same kernel and privileges as nodes in namespaces would. */
+export function sharesKernel(engine: Engine): boolean {
+  return engine.state === 'running' && engine.isHere && engine.mode === 'rootful';
+}
+
+/** Why nodes in namespaces are the better choice although Docker is running. They do not depend on Docker's cgroups and packet rules. */
+export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
+  // kubelab's image has its own nft, and Docker's volumes are not in the labs' folder.
+  const harmless = ({ feature, why }: Gap) =>
+    ['br_netfilter', 'overlay', 'iptables'].includes(feature) || why === 'nft is not installed';
+  return gaps.find((gap) => !harmless(gap))?.why;
+}
+
+/** What the user can do if neither driver with containers works. */
+export function realNodesAdvice(
+  docker: Pick<Obstacle, 'mend'>,
+  netns: { readonly isRestricted?: boolean | undefined },
+): string {
+  return netns.isRestricted === true
+    ? 'run kubelab in a privileged container or a virtual machine, because this environment does not allow nested containers'
+    : docker.mend;
+}
+
+/** Throws a usage error if a setting needs a feature that the machine lacks. */
+export function requireFeatures(
+  gaps: readonly Gap[],
+  { runtime, proxyMode }: Pick<LabRequest, 'runtime' | 'proxyMode'>,
+): void {
+  const need = (feature: Feature, what: string, hint: string) => {
+    const gap = gaps.find((each) => each.feature === feature);
+    if (gap !== undefined) throw new UsageError(`${what} does not work on this machine: ${gap.why}`, hint);
+  };
+  if (runtime === 'docker') need('cgroups', 'the docker runtime', 'use the containerd runtime');
+  const mode = [
+    `kube-proxy's ${proxyMode} mode`,
+    'leave the mode unset, so that kube-proxy chooses one that works',
+  ] as const;
+  if (proxyMode === 'nftables' || proxyMode === 'ipvs') need('nftables', ...mode);
+  if (proxyMode === 'iptables') need('iptables', ...mode);
+  if (proxyMode === 'ipvs') need('root', ...mode);
+}

@@ -1,0 +1,27 @@
+/** What the nodes of the `docker` driver lack. Docker probes the cgroup controllers itself, and reports the result. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { BRIDGE_GAP, controllerGap, type Gap } from '../core/gaps.ts';
+import type { Engine, Obstacle } from './docker/core/engine.ts';
+
+export function engineGaps(engine: Engine): Gap[] {
+  if (engine.state !== 'running') return [];
+  return [
+    // podman's Docker API does not report the controllers reliably.
+    ...(engine.info.CpuCfsQuota === false && engine.isPodman !== true ? [controllerGap('cpu')] : []),
+    ...(engine.info.MemoryLimit === false && engine.isPodman !== true ? [controllerGap('memory')] : []),
+    ...(engine.isHere && !existsSync('/proc/sys/net/bridge/bridge-nf-call-iptables') ? [BRIDGE_GAP] : []),
+  ];
+}
+
+/** In a threaded cgroup, Docker only starts containers without resource settings, which nodes and pods have. */
+export async function threadedObstacle(engine: Engine): Promise<Obstacle | undefined> {
+  if (engine.state !== 'running' || !engine.isHere || engine.info.CgroupVersion !== '2') return undefined;
+  // The machine's own root cgroup has no type.
+  const type = (await readFile('/sys/fs/cgroup/cgroup.type', 'utf8').catch(() => 'domain')).trim();
+  if (type === 'domain') return undefined;
+  return {
+    why: `Docker cannot run nodes, because the cgroup at /sys/fs/cgroup has the type "${type}"`,
+    mend: 'run kubelab as root',
+  };
+}

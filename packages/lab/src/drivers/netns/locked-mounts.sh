@@ -1,0 +1,31 @@
+#!/bin/sh
+# Part of own-files.sh for user namespaces. Inherited mounts are locked there, and a folder that contains one cannot be the lower layer of an
+# overlay. This script recreates such folders in "base", and replaces $file_systems with their entries, which get an overlay each.
+
+can_be_layer() { mount --bind "$1" lower 2>/dev/null && umount lower; }
+
+split_folder() {
+  for entry in "$1"/* "$1"/.[!.]*; do
+    if [ -L "$entry" ]; then cp -P "$entry" "base$entry"; continue; fi
+    if [ -d "$entry" ]; then must mkdir "base$entry"; chmod --reference="$entry" "base$entry"
+    elif [ -f "$entry" ]; then must touch "base$entry"
+    else continue
+    fi
+    case $entry in
+      /proc | /sys | /dev | /run | /etc | /var/lib/docker | /var/lib/containerd | /var/lib/containers | /var/lib/kubelet) continue ;;
+    esac
+    # A node writes to /var/lib. If that folder's owner is not mapped into the namespace, only the top of an overlay is writable.
+    if [ -d "$entry" ] && { [ "$entry" = /var ] || ! can_be_layer "$entry"; }; then
+      split_folder "$entry"
+    else
+      file_systems="$file_systems
+part $(printf %s "$entry" | sed 's/\\/\\0134/g')"
+    fi
+  done
+}
+
+must mkdir -m 755 base base-etc
+file_systems=
+split_folder ''
+# Files that cannot be read here are left out.
+cp -R --preserve=mode /etc/. base-etc 2>/dev/null || true

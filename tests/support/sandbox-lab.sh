@@ -1,0 +1,95 @@
+#!/bin/sh
+# Runs in a sandbox: starts a lab with "up" or "kind", uses it, and prints each result under a line "== NAME".
+# Usage: sandbox-lab.sh KUBELAB up|kind NAME
+# The sandbox's folder contains the test image as web.tar.
+kubelab=$1 how=$2 name=$3
+cd "$HOME" || exit
+exec 2>&1
+lab() { verb=$1; shift; "$kubelab" "$verb" --name "$name" "$@"; }
+
+echo '== start'
+if [ "$how" = kind ]; then
+  "$kubelab" kind create cluster --name "$name"
+  code=$?
+  name=$(ls .kubelab)
+else
+  lab up --nodes 1 --etcd 1 --apiservers 1
+  code=$?
+fi
+trap 'lab down >down.log' EXIT
+[ $code = 0 ] || exit
+export KUBECONFIG="$HOME/.kubelab/$name/kubeconfig"
+echo '== doctor'
+lab doctor --json
+if grep -q '"driver": *"hollow"' ".kubelab/$name"/*.json; then
+  echo '== nodes'
+  kubectl get nodes --no-headers
+  exit
+fi
+
+echo '== apply'
+lab load ../web.tar
+kubectl apply -f - <<'END'
+apiVersion: v1
+kind: Pod
+metadata: {name: web, labels: {app: web}}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers:
+    - name: web
+      image: kubelab-test/web:1
+      ports: [{containerPort: 8080, hostPort: 8081}]
+      resources: {limits: {cpu: "1", memory: 64Mi}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: other}
+spec: {podSelector: {matchLabels: {app: other}}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: client}
+spec:
+  restartPolicy: Never
+  securityContext: {runAsUser: 1000}
+  containers:
+    - name: client
+      image: kubelab-test/web:1
+      command: [sh, -c, 'until timeout 3 wget -qO- web.default.svc.cluster.local; do sleep 0.2; done']
+END
+if ! kubectl wait --for=jsonpath='{.status.phase}'=Succeeded pod/client --timeout=120s; then
+  kubectl get events
+  tail -n 40 ".kubelab/$name"/logs/*node-*.log ".kubelab/$name"/logs/*control-plane*.log
+  exit
+fi
+echo '== answer'
+kubectl logs client
+echo '== exec'
+kubectl exec web -- cat /etc/hostname
+echo '== quota'
+kubectl exec web -- cat /sys/fs/cgroup/cpu/cpu.cfs_quota_us
+echo '== host port'
+address=$(kubectl get pod web -o jsonpath='{.status.hostIP}')
+node -e "fetch('http://$address:8081').then((answer) => answer.text()).then(console.log, () => console.log('refused'))"
+echo '== warnings'
+kubectl get events --field-selector type=Warning -o jsonpath='{range .items[*]}{.reason}: {.message}{"\n"}{end}'
+
+echo '== pause'
+node=$(kubectl get pod web -o jsonpath='{.spec.nodeName}')
+address=$(kubectl get pod web -o jsonpath='{.status.podIP}')
+ask() { node -e "fetch('http://$address:8080', {signal: AbortSignal.timeout($1)}).then(() => 'answers', () => 'silent').then(console.log)"; }
+lab pause "$node" >pause.log && ask 500
+lab resume "$node" >pause.log && ask 10000
+
+echo '== delete'
+kubectl delete pod web --timeout=60s
+echo '== rules left'
+trap - EXIT
+lab down >down.log || cat down.log
+{ iptables-save; iptables-legacy-save; nft list tables; } 2>&1 | grep -i kubelab
+ip netns list
