@@ -192,7 +192,8 @@ export async function killContainer(
     liveness: `Container ${spec.name} failed liveness probe, will be restarted`,
     startup: `Container ${spec.name} failed startup probe, will be restarted`,
   }[reason];
-  const probe = reason === 'liveness' || reason === 'startup' ? spec[`${reason}Probe`] : undefined;
+  const probes = { liveness: spec.livenessProbe, startup: spec.startupProbe };
+  const probe = reason === 'liveness' || reason === 'startup' ? probes[reason] : undefined;
   if (reason === 'changed' || reason === 'resized') view.replaced.add(record.id);
   const grace =
     probe?.terminationGracePeriodSeconds ??
