@@ -86,6 +86,16 @@ test('a deadline ends only its own call, on both sides', async (t) => {
   assert.equal((await call('')).isBatched, true);
 });
 
+test('calls that time out while the stream is full are never sent', async (t) => {
+  let received = 0;
+  const { call } = await connect(t, () => ++received);
+  const count = 5000;
+  const calls = Array.from({ length: count }, () => call('x'.repeat(10_000), {}, 1));
+  await Promise.allSettled(calls);
+  assert.equal((await call('last')).isBatched, true);
+  assert(received < count / 2, `the server received ${received} calls`);
+});
+
 test('a call whose connection breaks is not reported as unsent, and its handler is notified', async (t) => {
   const aborted = Promise.withResolvers<unknown>();
   const { server, call } = await connect(t, (_, { signal }) => {

@@ -14,7 +14,7 @@ export class BatchStream {
   isOpen = false;
   readonly #stream: ClientDuplexStream<unknown, unknown>;
   readonly #waiting = new Map<number, PromiseWithResolvers<Uint8Array>>();
-  readonly #unwritten: BatchRequest[] = [];
+  readonly #unwritten = new Map<number, BatchRequest>();
   #isWriting = false;
   #isClosed = false;
   #lastId = 0;
@@ -37,7 +37,7 @@ export class BatchStream {
     const id = ++this.#lastId;
     const response = Promise.withResolvers<Uint8Array>();
     this.#waiting.set(id, response);
-    this.#unwritten.push({ id, ...request });
+    this.#unwritten.set(id, { id, ...request });
     if (!this.#isWriting) this.#write();
     const timer = setTimeout(() => {
       const details = `Deadline exceeded after ${request.timeoutMs / 1000}s`;
@@ -48,6 +48,7 @@ export class BatchStream {
     } finally {
       clearTimeout(timer);
       this.#waiting.delete(id);
+      this.#unwritten.delete(id);
       if (this.#isClosed) this.close();
     }
   }
@@ -63,10 +64,16 @@ export class BatchStream {
 
   /** grpc-js writes one message in each iteration of the event loop, so the calls that start in the meantime share the next one. */
   readonly #write = (): void => {
-    this.#isWriting = this.#unwritten.length > 0;
-    if (this.#isWriting) setImmediate(this.#write);
-    while (this.#unwritten.length > 0)
-      this.#stream.write({ calls: this.#unwritten.splice(0, CALLS_PER_MESSAGE_MAX) });
+    this.#isWriting = this.#unwritten.size > 0;
+    if (!this.#isWriting) return;
+    // While the server is not reading, calls stay here, so that one that times out is never sent.
+    while (this.#unwritten.size > 0 && !this.#stream.writableNeedDrain) {
+      const calls = this.#unwritten.values().take(CALLS_PER_MESSAGE_MAX).toArray();
+      for (const { id } of calls) this.#unwritten.delete(id);
+      this.#stream.write({ calls });
+    }
+    if (this.#stream.writableNeedDrain) this.#stream.once('drain', this.#write);
+    else setImmediate(this.#write);
   };
 
   #receive({ id, code, details, message }: BatchResponse): void {
