@@ -184,7 +184,8 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
 
   /** An unused connection takes memory on both sides. While a call is running, it may still need its connection. */
   function closeOthers(kept: Server): void {
-    if (runningCalls > 0) return;
+    if (runningCalls > 0 || transports.keys().every((url) => url === kept.url)) return;
+    servers.moveWatchesTo(kept);
     for (const [url, transport] of transports)
       if (url !== kept.url && transports.delete(url)) void transport.then((open) => open.close());
   }

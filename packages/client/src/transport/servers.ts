@@ -74,6 +74,10 @@ export class Servers {
   moveTo(server: Server): void {
     this.heard(server);
     this.#currentIndex = this.#all.indexOf(server);
+    this.moveWatchesTo(server);
+  }
+
+  moveWatchesTo(server: Server): void {
     for (const other of this.#all) if (other !== server) endWatches(other, MOVED);
   }
 
