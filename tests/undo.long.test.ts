@@ -132,7 +132,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.ok(['saves', '--delete', 'cut']);
   });
 
-  test('a full disk under the volumes stops the reset before anything changes', {
+  test('if the volumes disk is full, the reset stops before changing anything', {
     skip: skipWithoutMounts,
   }, async (t) => {
     await work('present');

@@ -58,8 +58,8 @@ export class Wire {
   }
 
   /**
-   * Resolves when a watch has delivered `count` objects, or with `deletedAfter`, the deletions of `count` objects after that
-   * resourceVersion. Upstream's server closes a watch during a burst of events, so this resumes it.
+   * Resolves when a watch has delivered `count` objects. If `deletedAfter` is set, only deletions after that resourceVersion count.
+   * Upstream's server closes a watch during a burst of events, so this resumes it.
    */
   async untilObjects(path: string, count: number, deletedAfter?: string): Promise<void> {
     const seen = new Set<string>();

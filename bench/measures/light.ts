@@ -56,7 +56,7 @@ async function sideBySide(context: BenchContext): Promise<Row[]> {
   await delay(WINDOW_S * 1000);
   const percent = (100 * ((await cpuSeconds()) - before)) / WINDOW_S / SIDE_BY_SIDE;
   return [
-    { what: `${SIDE_BY_SIDE} started at once, until all are ready`, unit: 's', value: seconds },
+    { what: `time to start ${SIDE_BY_SIDE} labs in parallel`, unit: 's', value: seconds },
     { what: `${SIDE_BY_SIDE} idle labs, PSS`, unit: 'MB', value: await megabytesOf(pids) },
     { what: 'CPU per idle lab', unit: '% of a core', value: percent, atMost: 0.5 },
   ];
@@ -69,7 +69,7 @@ async function up(context: BenchContext, purpose: string): Promise<TestLab> {
   return lab;
 }
 
-/** Certificates are created before the timer starts, whereas a lab's time includes creating them. */
+/** Upstream's startup time excludes creating certificates, whereas a lab's includes it. */
 async function startOfUpstream(): Promise<number> {
   const plane = await Plane.prepare('theirs');
   try {

@@ -62,7 +62,7 @@ class RuleWatch {
  */
 export const services: Measure = {
   name: 'services',
-  summary: `one change among ${SERVICES} Services with ${SERVICES * ENDPOINTS_EACH} endpoints, and among ${POLICIES} policies`,
+  summary: `time to apply one change, with ${SERVICES} Services (${SERVICES * ENDPOINTS_EACH} endpoints) and ${POLICIES} policies`,
   async run(context) {
     const driver = bestDriver(context.drivers);
     if (driver !== 'netns')

@@ -17,7 +17,7 @@ const WAIT_MS = 300_000;
 /** Starts a hollow lab with one node per ten pods, creates one Deployment with all the pods, and kills a tenth of the nodes. */
 export const thousand: Measure = {
   name: 'thousand',
-  summary: '1,000 hollow nodes: ready, memory, 10,000 pods, a tenth killed (--pods sets the size)',
+  summary: '1,000 hollow nodes: startup, memory, 10,000 pods, losing 10% of nodes (scale with --pods)',
   async run(context) {
     const podCount = context.pods ?? PODS;
     const nodeCount = Math.max(2, Math.ceil(podCount / PODS_PER_NODE));
@@ -64,7 +64,7 @@ export const thousand: Measure = {
       },
       { what: 'all processes with the pods, PSS', unit: 'MB', value: full.megabytes },
       {
-        what: `${killed} nodes killed until their pods run elsewhere`,
+        what: `time to reschedule the pods of ${killed} killed nodes`,
         unit: 's',
         value: (healedMs - killedMs) / 1000,
         atMost: HEAL_S,

@@ -33,7 +33,7 @@ export async function recipeOf(engine: Docker, podName: string): Promise<PodReci
   return { sandboxId: sandbox.Id, sandbox: optionsOf(sandbox), app: optionsOf(app) };
 }
 
-/** Omits the sandbox's names, and the labels that would make the kubelet treat the containers as its own. */
+/** Omits the host name, the domain name, and the labels that would make the kubelet treat the containers as its own. */
 function optionsOf({ Config, HostConfig }: Docker.ContainerInspectInfo): Docker.ContainerCreateOptions {
   const { Hostname: _hostname, Domainname: _domain, Labels: _labels, ExposedPorts: _ports, ...rest } = Config;
   return { ...rest, HostConfig };

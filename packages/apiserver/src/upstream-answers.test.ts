@@ -195,7 +195,7 @@ test('an unusable TLS Secret is stored with a warning', async () => {
   assert.deepEqual(await warnings(one.cert, one.key), []);
 });
 
-test('duplicate keys are reported with their line in an apply, and otherwise in document order with unknown fields', async () => {
+test('apply reports duplicate keys by line; other requests list duplicate and unknown fields in document order', async () => {
   const bytes = Buffer.from('apiVersion: v1\nkind: ConfigMap\ndata:\n  a: b\n  a: c\n');
   const applied = (mode: string) =>
     api.ask(`PATCH ${CORE}/configmaps/twice?fieldManager=m&fieldValidation=${mode}`, { bytes, type: APPLY });

@@ -144,7 +144,7 @@ export async function policiesOf(
 function policyGap(hasNftables: boolean, bridgeBypass: boolean): string | undefined {
   if (!hasNftables) return 'policies are not enforced: nftables is not available';
   return bridgeBypass
-    ? 'policies do not apply to traffic between its own pods: br_netfilter is not loaded'
+    ? 'policies do not apply to traffic between local pods: br_netfilter is not loaded'
     : undefined;
 }
 

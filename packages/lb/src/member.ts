@@ -58,6 +58,6 @@ export const lb: ComponentOptions<typeof flags> = {
     await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
       log.error('failed to serve metrics', { err }),
     );
-    log.info('balancing', { listen: flags.listen, backends: flags.backends });
+    log.info('load balancer started', { listen: flags.listen, backends: flags.backends });
   },
 };

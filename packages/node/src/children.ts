@@ -31,7 +31,7 @@ const ENDPOINTS: Readonly<Record<string, string>> = {
 export interface NodeAddresses {
   /** The addresses in the Node object. */
   readonly nodeIp: string;
-  /** The addresses that the node's servers listen on, if they differ. */
+  /** The addresses that the node's servers listen on, if different from `nodeIp`. */
   readonly listenIps?: string | undefined;
 }
 

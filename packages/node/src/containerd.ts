@@ -105,8 +105,8 @@ function prefixOf({ first }: IpNetwork): string {
 }
 
 /**
- * The `hosts.toml` of each registry with settings of its own. Networks, which Docker's list may have too, are left out, because
- * containerd knows registries by name only. Pure.
+ * The `hosts.toml` of each registry with custom settings. CIDRs in Docker's list of insecure registries are skipped, because
+ * containerd only matches registries by name. Pure.
  */
 export function registryHosts(settings: EngineSettings): Map<string, string> {
   const { registryMirrors, insecureRegistries, hostMirrors = {} } = settings;

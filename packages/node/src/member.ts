@@ -80,7 +80,7 @@ export const node: ComponentOptions<typeof nodeFlags> = {
   },
 };
 
-/** `localhost:5000/web` has to mean the same image on the machine, where it was pushed, and on the node, whose engine pulls it. */
+/** Forwards the registry's port, so that the node can pull an image that was pushed to `localhost:5000` on the host. */
 async function forwardRegistry(forward: string, log: Logger): Promise<() => Promise<void>> {
   const { Balancer, parseAddress } = await import('@kubelab/lb');
   const [names = '', target = ''] = forward.split('=');

@@ -8,7 +8,7 @@ for (const [target, pauses, troubles] of [
   [etcd, 2, NETWORK_FAULTS.slice(0, 4)],
 ] as const) {
   describe(`${target.name} stays consistent`, { skip: target.skip }, () => {
-    test(`through ${pauses} pauses of the leader and followers that last longer than an election`, async (t) => {
+    test(`through ${pauses} leader and follower pauses, each longer than an election`, async (t) => {
       const trial = await target.start();
       try {
         report(t, await trial.chapter(() => pauseOften(trial, pauses)));

@@ -193,7 +193,7 @@ suite('other settings of kind files', () => {
     });
     assert.match(
       notices.join('\n'),
-      /^the mount .* has no effect.*\nport 6443 does not lead to the control plane/,
+      /^the mount .* has no effect.*\nport 6443 does not reach the control plane/,
     );
   });
 

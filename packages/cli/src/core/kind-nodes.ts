@@ -49,7 +49,7 @@ export function readKindNode(value: unknown, path: string, reader: KindReader): 
   fields.end();
   for (const { containerPort } of node.role === 'control-plane' ? (node.ports ?? []) : [])
     if (CONTROL_PLANE_PORTS.has(containerPort))
-      reader.tell(`port ${containerPort} does not lead to the control plane, which does not run on a node`);
+      reader.tell(`port ${containerPort} does not reach the control plane, which runs outside the nodes`);
   const isSameVersion =
     /(^|\/)kindest\/node:/.test(node.image ?? '') &&
     minorOf(node.image) === Number(KUBERNETES_VERSION.split('.')[1]);
@@ -69,7 +69,7 @@ function readKindMount(value: unknown, path: string, { tell }: KindReader): Node
   if (unused !== undefined) tell(`the mount ${containerPath} has no effect on the cluster: ${unused}`);
   if (propagation !== 'None')
     tell(
-      `propagation of ${containerPath} is ignored: file systems that are mounted below it later are not shared with the host`,
+      `propagation of ${containerPath} is ignored: later mounts under this path are not shared with the host`,
     );
   if (isWithin(containerPath, KUBEADM_PKI) && AUTHORITIES.some((file) => isWithin(file, containerPath)))
     tell(
@@ -105,7 +105,7 @@ export function nodeSettingsOf(
   );
   const replaced = Object.keys(labels ?? {}).filter((key) => !(key in (registration.labels ?? labels ?? {})));
   if (replaced.length > 0)
-    tell(`the labels ${replaced.join(', ')} are set, but in kind the node-labels of a patch replace them`);
+    tell(`the labels ${replaced.join(', ')} are kept; kind would replace them with the patch's node-labels`);
   return {
     ...(name !== undefined && { name }),
     labels: { ...(isControlPlane && { [CONTROL_PLANE]: '' }), ...labels, ...registration.labels },

@@ -34,7 +34,7 @@ export function readToml(text: string): TomlSetting[] {
     return items;
   };
   const valueAt = (keys: readonly string[], depth: number): TomlSetting[] => {
-    if (depth > NESTING_MAX) fail('less nesting');
+    if (depth > NESTING_MAX) fail(`at most ${NESTING_MAX} levels of nesting`);
     if (accept('{')) return until('}', () => assignment(keys, depth + 1)).flat();
     if (!accept('[')) return [{ keys, value: dotted().join('.') }];
     const items = until(']', () => valueAt(keys, depth + 1)).flat();

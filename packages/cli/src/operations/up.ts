@@ -123,9 +123,7 @@ async function resolveRequest(
       ? ((await chooseRuntime(driver, report.info)) ?? (needsContainerd(config) ? 'containerd' : undefined))
       : undefined);
   if (needsContainerd(config) && runtime !== 'containerd')
-    tell(
-      'config_path and mirrors of registries other than Docker Hub are ignored: the nodes do not run containerd',
-    );
+    tell('the nodes do not run containerd, so config_path is ignored and only Docker Hub mirrors apply');
   requireFeatures(gaps, { runtime, ...proxy });
   return {
     gaps,

@@ -134,7 +134,7 @@ export async function chooseParts(
 function requireFiles({ extraArgs, componentMounts }: PartChoices, { controlPlanePods }: Wanted): void {
   if (componentMounts !== undefined && controlPlanePods === true)
     throw new UsageError(
-      'a control plane that runs as pods cannot use the files of a kind configuration',
+      'a control plane that runs as pods cannot use files mounted by a kind configuration',
       'remove "--control-plane pods"',
     );
   for (const part of PARTS)

@@ -36,14 +36,14 @@ function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
     for (const { hostPath, containerPath, isInLab } of mounts) {
       if (isInLab === true)
         notices.add(
-          `hollow nodes have no file system, so --${AUDIT_LOG} is in data/audit of the lab's folder`,
+          `hollow nodes have no file system, so --${AUDIT_LOG} points to data/audit in the lab's folder`,
         );
       else if (!ofComponents.some((mount) => isWithin(mount.hostPath, hostPath)))
         ignore(`the mount ${containerPath}`, 'file system');
     }
   }
-  if (config.proxyMode !== undefined) ignore('the mode of kube-proxy', 'network');
-  if (config.registries !== undefined) ignore('the configuration of registries', 'container runtime');
+  if (config.proxyMode !== undefined) ignore('the kube-proxy mode', 'network');
+  if (config.registries !== undefined) ignore('the registry configuration', 'container runtime');
   // All members share the loopback interface, where a fixed port would collide with other members and labs.
   const etcd = Object.entries(extraArgs.etcd ?? {});
   const own = etcd.filter(([, value]) => value.includes(MEMBER_ADDRESS));

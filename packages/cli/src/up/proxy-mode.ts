@@ -47,7 +47,7 @@ export async function requireProxyMode(
   const workaround =
     kindCluster === undefined
       ? 'use "kubelab up --proxy-mode nftables" instead'
-      : 'set the mode of kube-proxy to nftables instead';
+      : 'set the kube-proxy mode to nftables instead';
   if (engine?.state === 'running' && engine.mode === 'rootless')
     throw new Error(`ipvs mode needs root, but the engine is rootless; ${workaround}`);
   if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${workaround}`);

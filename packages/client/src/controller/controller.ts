@@ -92,7 +92,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
       queue.addRateLimited(key);
       // A conflict only means that the cache was outdated; the next pass will see the newer object.
       if (isStatus(error, 'Conflict')) context.log.debug('reconcile hit a conflict', { err: error.message });
-      else context.log.warn('pass failed', { err: error, failures: queue.failureCount(key) });
+      else context.log.warn('reconcile failed', { err: error, failures: queue.failureCount(key) });
       return undefined;
     } finally {
       context.end();

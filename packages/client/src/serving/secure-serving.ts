@@ -192,7 +192,7 @@ function publishedClientCa(client: KubeClient, clock: Clock, log: Logger) {
       untilMs = clock.monotonic() + CACHE_MS;
       const read = client.get(ConfigMap, PUBLISHED).then(
         ({ data }) => (ca = data?.['client-ca-file']),
-        (error: unknown) => log.warn('client CA not read', { ...PUBLISHED, err: errorMessage(error) }),
+        (error: unknown) => log.warn('failed to read client CA', { ...PUBLISHED, err: errorMessage(error) }),
       );
       reading = Promise.race([read, clock.sleep(WAIT_MS_MAX)]);
     }

@@ -52,9 +52,9 @@ test('options, logging and changes to what the server always does are reported',
     'the option "force_tcp" of forward is not supported',
   ]);
   assert.deepEqual(notices('cluster.local', 'cluster.local internal'), [
-    "the cluster's names are always served, and only in cluster.local",
+    'cluster DNS names are always served, and only under cluster.local',
   ]);
   assert.deepEqual(notices('forward . /etc/resolv.conf', 'health'), [
-    'other names are forwarded even without the forward plugin',
+    'external names are forwarded even without the forward plugin',
   ]);
 });

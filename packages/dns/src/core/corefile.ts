@@ -90,8 +90,8 @@ function fixedBehaviour(servers: readonly Line[], hasForward: boolean, clusterDo
     .filter((zone) => !zone.endsWith('.arpa'));
   const isClusterDomain = zones.length > 0 && zones.every((zone) => zone === clusterDomain);
   return [
-    ...(isClusterDomain ? [] : [`the cluster's names are always served, and only in ${clusterDomain}`]),
-    ...(hasForward ? [] : ['other names are forwarded even without the forward plugin']),
+    ...(isClusterDomain ? [] : [`cluster DNS names are always served, and only under ${clusterDomain}`]),
+    ...(hasForward ? [] : ['external names are forwarded even without the forward plugin']),
   ];
 }
 

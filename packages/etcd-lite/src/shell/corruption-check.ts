@@ -134,7 +134,7 @@ export class CorruptionCheck {
         try {
           found.set(peer, await ask(peer, revision));
         } catch (err) {
-          log.warn('a member cannot be compared now', { peer, rev: revision, err });
+          log.warn('failed to get the hash of a member', { peer, rev: revision, err });
         }
       }),
     );

@@ -238,7 +238,7 @@ export class Member {
   /** Transfers leadership, because another member may still have disk space and can keep writing. */
   #diskFull(isFull: boolean): void {
     const { log, dataDir } = this.options;
-    if (!isFull) return log.info('there is room on the disk again: writes are accepted', { dataDir });
+    if (!isFull) return log.info('disk space is available again, accepting writes', { dataDir });
     log.error('no space left on the disk: writes are refused until there is room', { dataDir });
     void this.membershipManager.handover.toTransferee();
   }

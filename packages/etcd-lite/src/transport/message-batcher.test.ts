@@ -118,7 +118,7 @@ describe('message batching', () => {
     assert.deepEqual(sent, ['append b 9', 'heartbeat b, append c 9, heartbeat c']);
   });
 
-  test('a member that sends a request gets its held messages, and nothing is held for it for a second', async () => {
+  test('a request from a member flushes its held messages and suspends batching for it for one second', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.received([propose('c')]);

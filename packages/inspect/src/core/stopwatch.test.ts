@@ -123,7 +123,7 @@ suite('the fault stopwatch', () => {
   });
 });
 
-test('a fault that a command has just injected is timed from that moment, and an older one is not', () => {
+test('timing starts when the fault was injected, unless that was too long ago', () => {
   const noted = { member: 'node-2', atMs: 10_000 };
   assert.equal(faultAgeMs('node-2', noted, 10_600), 600);
   assert.deepEqual([faultAgeMs('node-1', noted, 10_600), faultAgeMs('node-2', noted, 70_000)], [0, 0]);

@@ -25,7 +25,7 @@ test('a capability that the node lacks is withheld in any spelling, and other na
   assert.deepEqual(fit(['SYS_PTRACE']), { add: ['SYS_PTRACE'], drop: [], withheld: [], isNamed: false });
 });
 
-test('a capability that the node lacks needs no drop, unless runtimes add it by default', () => {
+test('the drop list omits capabilities that the node lacks, unless runtimes add them by default', () => {
   assert.deepEqual(fit([], ['SYS_TIME', 'NET_RAW']).drop, ['NET_RAW']);
   const request = { capabilitiesAdd: [], capabilitiesDrop: ['NET_RAW'], privileged: false };
   assert.deepEqual(fitCapabilities(request, []).lists.capabilitiesDrop, ['NET_RAW']);

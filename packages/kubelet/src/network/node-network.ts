@@ -140,7 +140,7 @@ export class NodeNetwork {
         return;
       } catch (err) {
         if (this.#tool === 'nft') throw err;
-        log.info('nftables does not work, so iptables is tried', { err });
+        log.info('nftables failed, falling back to iptables', { err });
       }
     }
     for (const podCidr of splitList(input.podCidr)) {

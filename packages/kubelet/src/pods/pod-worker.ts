@@ -130,7 +130,7 @@ export class PodWorker implements WorkerHandle {
     const { runtime } = this.#view;
     const record = runtime?.containers.find(({ id }) => id === event.id);
     const sandbox = runtime?.sandboxes.find(({ id }) => id === event.id);
-    // The kubelet's own starts and removals cause events too, which need no new pass.
+    // Ignore events caused by the kubelet itself starting or removing containers: they need no new sync.
     const isRunning = record?.state === 'running' || sandbox?.isReady === true;
     if (event.type === 'started' && (this.#plan !== undefined || isRunning)) return;
     if (event.type === 'died' && record?.state === 'exited') return;

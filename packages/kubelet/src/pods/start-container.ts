@@ -256,7 +256,7 @@ async function withinNode(
   const { lists, withheld, isNamed } = fitCapabilities(security, available);
   const { name } = action.container.spec;
   if (withheld.length > 0) {
-    const message = `Container ${name} runs without capabilities that this node does not have: ${withheld.join(', ')}`;
+    const message = `Container ${name} was not granted these capabilities, because the node lacks them: ${withheld.join(', ')}`;
     deps.event(pod, isNamed ? 'Warning' : 'Normal', 'CapabilitiesNotGranted', message, name);
   }
   return { ...security, ...lists };

@@ -12,7 +12,7 @@ export interface NfsShare {
 
 type MountShare = (folder: string, share: NfsShare, options: readonly string[]) => Promise<void>;
 
-/** Folders of NFS servers, mounted for each pod. Without `mount` they are empty, as on a hollow node. */
+/** Mounts NFS shares for each pod. If `mount` is undefined, as on a hollow node, the volumes are empty folders. */
 export class NfsVolumes {
   readonly #mounts: PodMounts;
 

@@ -2,7 +2,7 @@
 
 const EFFECTS = {
   cgroups:
-    'CPU and memory limits are not enforced, "kubectl top" is not accurate, and pods are not denied access to devices',
+    'CPU and memory limits are not enforced, "kubectl top" is not accurate, and device access is not restricted',
   cpu: 'CPU requests and limits are not enforced',
   memory: 'memory limits are not enforced, and "kubectl top" is not accurate',
   nftables: 'NetworkPolicies are not enforced',

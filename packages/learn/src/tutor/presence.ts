@@ -6,7 +6,7 @@ import { realClock } from '@kubelab/component-base';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { isRunning, playerFolder } from '../records.ts';
 
-/** Set in the tutor and for the commands that it runs. Their hints then name commands as they are typed within the lab. */
+/** Set for the tutor and the commands that it runs, so that hints show commands as the user types them inside the lab. */
 export const WITHIN_LESSON = 'KUBELAB_WITHIN_LESSON';
 
 const SILENT_MS_MAX = 30_000;

@@ -46,7 +46,7 @@ export function clusterSettings(comparison: Comparison, extraMounts: readonly No
     'proxy.disabled': skips('addon/kube-proxy'),
     certificatesDir: always(['/etc/kubernetes/pki'], NO_EQUIVALENT),
     controlPlaneEndpoint: ignored("clients reach the API through the lab's load balancer"),
-    'etcd.local.dataDir': always(['/var/lib/etcd'], ignored("etcd keeps its data with the lab's")),
+    'etcd.local.dataDir': always(['/var/lib/etcd'], ignored("kubelab manages etcd's data directory")),
     'etcd.external': ignored('the cluster has its own etcd'),
     kubernetesVersion: NO_IMAGES,
     imageRepository: NO_IMAGES,

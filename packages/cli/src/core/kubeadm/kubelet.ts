@@ -46,10 +46,7 @@ const FIXED: readonly (readonly [field: string, flag: string, rule: Rule])[] = [
   [
     'serverTLSBootstrap',
     'rotate-server-certificates',
-    always(
-      ['false'],
-      ignored("kubelets already have serving certificates from the cluster's CA, and request none"),
-    ),
+    always(['false'], ignored("kubelets already have serving certificates signed by the cluster's CA")),
   ],
   ['failSwapOn', 'fail-swap-on', always(['false'], NO_EQUIVALENT)],
   ['cpuCFSQuota', 'cpu-cfs-quota', always(['true'], NO_EQUIVALENT)],

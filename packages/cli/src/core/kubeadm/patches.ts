@@ -72,7 +72,7 @@ export function applyPatches(
       result[kind] = applyPatch(result[kind], patch, tell);
     // Projects that test several versions of Kubernetes repeat a patch for each version of kubeadm.
     else if (!patches.some((other) => other.kind === kind && other.apiVersion === version))
-      skip(`it patches ${kind} of ${patch.apiVersion}, not of ${version}; remove its version to apply it`);
+      skip(`it targets ${patch.apiVersion}, but ${kind} uses ${version}; remove its version to apply it`);
   }
   return result;
 }

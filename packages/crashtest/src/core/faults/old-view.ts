@@ -16,7 +16,7 @@ export const oldView: FaultType<{ readonly type: 'old-view' } & Span> = {
   whyImpossible: ({ hasRead }) =>
     hasRead('cached-list')
       ? undefined
-      : 'old-view: the operator never lists with resourceVersion=0, and streaming lists are not tested with an old state',
+      : 'old-view: the operator never lists with resourceVersion=0, and this fault does not apply to streaming lists',
   inject: (_, injection) => ({
     showsDeletedObjects: true,
     onQuiet() {

@@ -49,7 +49,7 @@ export class Leadership {
     if (leader !== undefined && leader !== this.#leader) this.changes++;
     this.#leader = leader;
     this.#isLeader = role === 'leader';
-    log.info('leadership', { role, leader, term: this.#term });
+    log.info('role or leader changed', { role, leader, term: this.#term });
     if (leader === undefined) {
       this.#lostTimer ??= clock.setTimer(3 * electionMs, () => this.#lost.abort(new EtcdError('noLeader')));
       return;
@@ -71,9 +71,9 @@ export class Leadership {
   }
 
   /**
-   * A member knows no leader when it starts, and if all members start together there is none. So it campaigns soon instead of after an
-   * election timeout. Voters that have a leader reject it, and this member then gets that leader's next heartbeat. The only member of a
-   * cluster has no rival, and campaigns at once.
+   * Campaigns soon after startup without waiting for an election timeout, because there is no leader if all members start together.
+   * If there is a leader, the voters reject the campaign and this member gets the leader's next heartbeat. In a single-member cluster,
+   * it campaigns immediately.
    */
   findLeader(isAlone = false): void {
     if (isAlone) this.#options.campaign();

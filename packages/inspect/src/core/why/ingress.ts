@@ -177,7 +177,7 @@ function whyNoClass(facts: Known<Ingress, Related>, hasAddress: boolean): Explan
       : `${title(facts)} names IngressClass ${name}, which does not exist.`;
   const next =
     classes[0] === undefined
-      ? 'Install an ingress controller. A lab with hollow nodes has none, and neither does a kind cluster.'
+      ? 'Install an ingress controller. Labs with hollow nodes and kind clusters do not include one.'
       : `Use a class that exists, for example with ${patch(facts, { spec: { ingressClassName: nameOf(classes[0]) } })}.`;
   return because('class', answer, [`ingress classes: ${some(classes.map(nameOf)) || 'none'}`], next);
 }

@@ -27,7 +27,7 @@ fi
 
 mkdir layer upper work merged
 works mount -t overlay -o lowerdir=layer,upperdir=upper,workdir=work overlay merged && works mkdir merged/written ||
-  echo "lacks overlay the labs' folder is on a file system of type $(stat -f -c %T .), which cannot hold overlays"
+  echo "lacks overlay kubelab's folder is on a file system of type $(stat -f -c %T .), which does not support overlay mounts"
 
 # Ordinary machines can run containers, so this slow check is only for the others.
 [ -w /sys/fs/cgroup/cgroup.procs ] || [ -w /sys/fs/cgroup/devices ] || [ ! -f /sys/fs/cgroup/cgroup.procs ] || rootless=true

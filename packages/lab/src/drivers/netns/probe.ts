@@ -80,7 +80,7 @@ export async function tryNode(): Promise<NetnsProbe> {
     const controllers = found.some(({ feature }) => feature === 'cgroups') ? [] : missingControllers(cgroup);
     const userNamespace: Gap[] =
       (await mappedIds()) < ALL_IDS
-        ? [{ feature: 'root', why: 'the user is root only in a user namespace' }]
+        ? [{ feature: 'root', why: 'running in a user namespace, not as root on the host' }]
         : [];
     return { ok: true, gaps: [...controllers.map(controllerGap), ...found, ...userNamespace] };
   } catch (error) {

@@ -92,7 +92,7 @@ export function keysOf({ writes, ending, starting }: Differences): string[] {
   return [...new Set([...ending, ...[...writes.flat(), ...starting].map(({ key }) => key)])];
 }
 
-/** Controllers and kubelets recompute the status of built-in kinds. That of a node or a custom resource may have been written by a user. */
+/** Controllers and kubelets recompute the status of built-in kinds. A user may have written the status of a node or custom resource. */
 const HAS_DERIVED_STATUS = /^\/registry\/(?!minions\/)([^./]+|[^/]+\.k8s\.io)\//;
 
 /**
