@@ -8,6 +8,7 @@ import { BRIDGE_PLUGIN, type CniFolders, mountCniFolders } from './cni-folders.t
 import type { NodeFlags } from './flags.ts';
 import { type NodeCgroups, runcWrapper } from './runc-wrapper.ts';
 
+const DOCKER_HUB = 'https://registry-1.docker.io';
 const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 
 /** With these files `crictl` and `nerdctl` find the node's pods without flags. */
@@ -109,27 +110,30 @@ function prefixOf({ first }: IpNetwork): string {
  * containerd only matches registries by name. Pure.
  */
 export function registryHosts(settings: EngineSettings): Map<string, string> {
-  const { registryMirrors, insecureRegistries, hostMirrors = {} } = settings;
+  const { registryMirrors = [], insecureRegistries = [], hostMirrors = {}, unverified = [] } = settings;
+  const entry = (url: string, skipsVerify: boolean) =>
+    `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve"]\n  skip_verify = ${skipsVerify}\n`;
+  const mirrors = (urls: readonly string[]) =>
+    urls
+      .map((url) => entry(url, [...insecureRegistries, ...unverified].includes(URL.parse(url)?.host ?? '')))
+      .join('');
   const files = new Map<string, string>();
-  if (registryMirrors !== undefined && registryMirrors.length > 0) {
-    const mirrors = registryMirrors.map(
-      (url) => `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve"]\n`,
-    );
-    files.set('docker.io', `server = "https://registry-1.docker.io"\n${mirrors.join('')}`);
-  }
+  if (registryMirrors.length > 0)
+    files.set('docker.io', `server = "${DOCKER_HUB}"\n${mirrors(registryMirrors)}`);
   // Without TLS, or with a certificate of an unknown CA.
-  for (const host of insecureRegistries?.filter((name) => !name.includes('/')) ?? []) {
+  for (const host of insecureRegistries.filter((name) => !name.includes('/'))) {
     const ways = [`https://${host}`, `http://${host}`].map(
       (url) => `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve", "push"]\n  skip_verify = true\n`,
     );
     files.set(host, `server = ${quoted(`https://${host}`)}\n${ways.join('')}`);
   }
-  for (const [host, urls] of Object.entries(hostMirrors)) {
-    const mirrors = urls.map((url) => {
-      const isInsecure = insecureRegistries?.includes(URL.parse(url)?.host ?? '') === true;
-      return `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve"]\n  skip_verify = ${isInsecure}\n`;
-    });
-    files.set(host, mirrors.join(''));
+  for (const [host, urls] of Object.entries(hostMirrors)) files.set(host, mirrors(urls));
+  for (const host of unverified.filter((name) => !insecureRegistries.includes(name))) {
+    const url = ['docker.io', 'registry-1.docker.io'].includes(host) ? DOCKER_HUB : `https://${host}`;
+    const name = url === DOCKER_HUB ? 'docker.io' : host;
+    const before = files.get(name) ?? files.get('_default') ?? '';
+    // TOML does not allow a table twice.
+    if (!before.includes(`[host.${quoted(url)}]`)) files.set(name, before + entry(url, true));
   }
   return files;
 }

@@ -6,8 +6,8 @@ import { suite, test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
 import { daemonConfig, engineEnvironment, proxiesOfDaemon, withMachineSettings } from '@kubelab/lab/folder';
 import { dockerdCommand } from './children.ts';
-import type { NodeFlags } from './flags.ts';
 import { containerdConfig, registryHosts } from './containerd.ts';
+import type { NodeFlags } from './flags.ts';
 import { limitFiles } from './limits.ts';
 import { delegateUnified } from './prepare.ts';
 
@@ -48,6 +48,18 @@ suite("a node's environment", () => {
       files.get('registry.lan:5000') ?? '',
       /\[host."http:\/\/registry.lan:5000"\]\n.*\n {2}skip_verify = true/,
     );
+  });
+
+  test('an unverified registry or mirror is still reached only with TLS', () => {
+    const files = registryHosts({
+      registryMirrors: ['https://hub.test', 'https://other.test'],
+      unverified: ['hub.test'],
+    });
+    assert.match(
+      files.get('docker.io') ?? '',
+      /hub.test"\]\n.*\n.*verify = true\n.*other.test"\]\n.*\n.*verify = false/,
+    );
+    assert.match(files.get('hub.test') ?? '', /^\[host."https:\/\/hub.test"\]\n.*\n.*verify = true\n$/);
   });
 
   test("an engine uses the lab's proxy or else the inherited one, but never a proxy on loopback", () => {

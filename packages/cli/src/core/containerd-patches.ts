@@ -28,7 +28,7 @@ export function containerdRegistries(
   tell: (notice: string) => void,
 ): RegistrySettings | undefined {
   const hostMirrors: Record<string, string[]> = {};
-  const insecure: string[] = [];
+  const unverified: string[] = [];
   let hostsDir: string | undefined;
   for (const { keys, value } of readSettings(fields, parseYaml)) {
     const isOfCri = keys[0] === 'plugins' && CRI_PLUGIN.test(keys[1] ?? '');
@@ -48,14 +48,14 @@ export function containerdRegistries(
           `containerdConfigPatches: nodes are not on the Docker network "kind", so they may not reach ${url}`,
         );
     } else if (path === `registry.configs.${host}.tls.insecure_skip_verify` && REGISTRY_HOST.test(host)) {
-      if (text === 'true') insecure.push(host);
+      if (text === 'true') unverified.push(host);
     } else if (path.startsWith(`registry.configs.${host}.auth.`)) ignore('use imagePullSecrets instead');
     else ignore('kubelab has no equivalent');
   }
   const { 'docker.io': mirrors, ...others } = hostMirrors;
   const registries = {
     ...(mirrors !== undefined && { mirrors }),
-    ...(insecure.length > 0 && { insecure }),
+    ...(unverified.length > 0 && { unverified }),
     ...(Object.keys(others).length > 0 && { hostMirrors: others }),
     ...(hostsDir !== undefined && { hostsDir }),
   };

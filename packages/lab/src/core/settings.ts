@@ -59,6 +59,8 @@ export interface RegistrySettings {
   readonly hostsDir?: string | undefined;
   /** The `host:port` of registries without TLS, or with a certificate of an unknown CA. */
   readonly insecure?: readonly string[] | undefined;
+  /** The `host:port` of registries and mirrors whose certificates are not verified, but which must use TLS. Only for containerd. */
+  readonly unverified?: readonly string[] | undefined;
   /** PEM files of private certificate authorities. */
   readonly certificates?: readonly string[] | undefined;
   readonly httpProxy?: string | undefined;

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { readText } from '@kubelab/component-base/text';
 import {
   hasProxy,
-  type Proxies,
   PROXY_VARIABLES,
+  type Proxies,
   proxiesOf,
   proxyVariables,
   withoutLoopback,
@@ -13,7 +13,7 @@ import {
 import type { NodeMount, RegistrySettings } from '../core/settings.ts';
 
 /** The content of a node's `node.json`: the registry settings of its engine, and the host folders to mount. */
-export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | 'hostsDir'> {
+export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | 'hostsDir' | 'unverified'> {
   readonly mounts?: readonly NodeMount[] | undefined;
   readonly registryMirrors?: readonly string[] | undefined;
   readonly insecureRegistries?: readonly string[] | undefined;

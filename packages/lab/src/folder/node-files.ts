@@ -1,15 +1,15 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describeLab, describeMember } from '../core/description.ts';
+import { marksOf, type NodeMarks } from '../core/node-marks.ts';
+import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
+import { proxiesOf, proxyVariables } from '../core/proxies.ts';
+import type { RegistrySettings } from '../core/settings.ts';
 import {
   type EngineRegistryInfo,
   nodeRegistries,
   type ProxyFiles,
 } from '../drivers/docker/core/engine-registries.ts';
-import { marksOf, type NodeMarks } from '../core/node-marks.ts';
-import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
-import { proxiesOf, proxyVariables } from '../core/proxies.ts';
-import type { RegistrySettings } from '../core/settings.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 import { tryRun } from '../run.ts';
 import { privateAuthorities, readCertificates } from './authorities.ts';
@@ -67,6 +67,7 @@ export function engineSettings(
     registryMirrors: registries.mirrors,
     insecureRegistries: registries.insecure,
     hostMirrors: plan.registries?.hostMirrors,
+    unverified: plan.registries?.unverified,
     hostsDir: plan.registries?.hostsDir,
     env: { ...proxyVariables({ ...registries, noProxy }), SSL_CERT_DIR: `${SYSTEM_CERTIFICATES}:${certs}` },
     // For a node in a container, the machine's engine mounts the folders.

@@ -73,6 +73,17 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
 /** Flags that decide who may do what. */
 const ACCESS_FLAG = /auth|admission|encryption|^oidc-|^service-account-/;
 
+/** All that upstream supports. */
+const OIDC_ALGORITHMS = ['RS', 'ES', 'PS'].flatMap((family) => [256, 384, 512].map((bits) => family + bits));
+
+/** Flags that the API server recognizes but cannot apply, and whether a value allows less than the server does. */
+const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
+  'oidc-signing-algs': (value) => !OIDC_ALGORITHMS.every((name) => splitList(value).includes(name)),
+  'tls-min-version': (value) => !/^(VersionTLS1[012])?$/.test(value),
+  'egress-selector-config-file': (value) => value !== '',
+  'service-account-signing-endpoint': (value) => value !== '',
+};
+
 /** The value of the flag for kubelab's component. Undefined, after a notice if one is due, if the flag is not passed on. */
 export function componentFlag(part: Part, setting: Setting): string | undefined {
   const { key: name, text } = setting;
@@ -86,8 +97,10 @@ export function componentFlag(part: Part, setting: Setting): string | undefined 
   }
   const other = part === 'apiserver' && Object.hasOwn(OTHER_FLAGS, name) ? OTHER_FLAGS[name] : undefined;
   if (other !== undefined) {
-    if (other.check?.([text]) !== undefined) setting.ignore(other.description);
-    return undefined;
+    if (other.check?.([text]) === undefined) return undefined;
+    return RESTRICTS[name]?.(text) === true
+      ? setting.refuse(other.description)
+      : setting.ignore(other.description);
   }
   const why = `kubelab's ${PROGRAM_NAMES[part]} does not have this flag`;
   return part === 'apiserver' && ACCESS_FLAG.test(name) ? setting.refuse(why) : setting.ignore(why);

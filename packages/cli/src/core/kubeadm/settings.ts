@@ -71,27 +71,33 @@ export const always =
 
 export const NO_EQUIVALENT = ignored('kubelab has no equivalent');
 
-/** Calls a rule for each setting that patches have added or changed. Those without a rule go to `otherwise`. */
+/**
+ * Calls a rule for each setting that patches have added or changed. Those without a rule go to `otherwise`, and those that patches have
+ * removed go to `removed`.
+ */
 export function translate(
   kind: DocumentKind,
   { generated, patched, tell }: Comparison,
   rules: Rules,
   otherwise: Rule = NO_EQUIVALENT,
+  removed: Rule = ignored("removing it does not change kubelab's default"),
 ): void {
   const ruleAt = (keys: readonly string[]) => {
     const path = [keys, [...keys.slice(0, -1), '*']].map((each) => each.join('.'));
     return rules[path.find((each) => Object.hasOwn(rules, each)) ?? ''];
   };
   const visit = (keys: readonly string[], before: unknown, after: unknown): void => {
-    if (after === undefined || after === null || isDeepStrictEqual(before, after)) return;
+    if (isDeepStrictEqual(before, after)) return;
+    if (after === undefined || after === null)
+      return (before ?? '') === '' ? undefined : removed(new Setting(kind, keys, after, tell));
     const rule = ruleAt(keys);
     const isArgs = isArgsKey(keys.at(-1) ?? '');
     if (rule !== undefined || !(isArgs || isTree(after)))
       return (rule ?? otherwise)(new Setting(kind, keys, after, tell));
     if (Array.isArray(after) && Object.keys(argsMap(after)).length < after.length)
       new Setting(kind, keys, after, tell).fail('a flag cannot be repeated');
-    const old = argsMap(before);
-    for (const [key, value] of Object.entries(argsMap(after))) visit([...keys, key], old[key], value);
+    const [old, current] = [argsMap(before), argsMap(after)];
+    for (const key of Object.keys({ ...current, ...old })) visit([...keys, key], old[key], current[key]);
   };
   visit([], generated[kind], patched[kind]);
 }

@@ -18,7 +18,7 @@ import { type ProxySettings, proxySettings } from './kube-proxy.ts';
 import { kubeletConfigArgs } from './kubelet.ts';
 import { applyPatches, hasPatchFor, type Patch } from './patches.ts';
 import { type Registration, registrationOf } from './registration.ts';
-import { type Tell, translate, valueAt } from './settings.ts';
+import { type Rule, type Tell, translate, valueAt } from './settings.ts';
 
 export interface PatchedNode {
   readonly image: string | undefined;
@@ -71,10 +71,12 @@ function chooseVersion({ patches, nodes, first }: KubeadmInput, tell: Tell): Kub
 
 /** Names the settings in a node's own patches that differ from those that take effect on the node. */
 function reportUnused(shared: Documents, patched: Documents, used: Documents, tell: Tell): void {
+  const report: Rule = (setting) => {
+    const { kind } = setting;
+    if (isDeepStrictEqual(valueAt(used[kind], setting.keys), setting.value)) return;
+    const who = kind === 'JoinConfiguration' ? 'does not use' : 'is the only one that uses';
+    tell(`${setting.name} is ignored, as in kind: the first control-plane node ${who} ${kind}`);
+  };
   for (const kind of DOCUMENT_KINDS)
-    translate(kind, { generated: shared, patched, tell }, { logging: () => undefined }, (setting) => {
-      if (isDeepStrictEqual(valueAt(used[kind], setting.keys), setting.value)) return;
-      const who = kind === 'JoinConfiguration' ? 'does not use' : 'is the only one that uses';
-      tell(`${setting.name} is ignored, as in kind: the first control-plane node ${who} ${kind}`);
-    });
+    translate(kind, { generated: shared, patched, tell }, { logging: () => undefined }, report, report);
 }

@@ -81,7 +81,8 @@ export function mountFiles(
     const name = setting.key;
     const isFile = value !== '-' && (FILE_FLAG.test(name) || (value.startsWith('/') && !/prefix/.test(name)));
     if (!isFile) args[name] = value;
-    // An empty path turns a feature off, and the system's CAs are the default.
+    if (isFile && value === '') setting.ignore("an empty path does not replace kubelab's default");
+    // The system's CAs are the default.
     if (!isFile || value === '' || (value === SYSTEM_CERTIFICATES && !mountAt(mounts, value))) continue;
     hasFiles = true;
     const paths = value.split(',').map((path) => posix.resolve('/', path));
