@@ -1,9 +1,27 @@
 import { tryRun } from './run.ts';
 
-/** The variant of the program that can use this table. The default one usually needs nftables, and the legacy one does not. */
-export async function findIptables(program: string, table = 'nat'): Promise<string | undefined> {
-  for (const tool of [program, `${program}-legacy`]) {
-    if ((await tryRun([tool, '--wait', '-t', table, '-S', 'OUTPUT'])) !== undefined) return tool;
+/** The rule that the test node adds too (`probe.sh`). Listing a table may work although its extensions are missing. */
+const NAT_TRIAL =
+  '-t nat -A POSTROUTING -m conntrack --ctstate DNAT -m addrtype --src-type LOCAL -j MASQUERADE'.split(' ');
+
+/** The default variant of a program usually needs nftables, and the legacy one does not. */
+export function iptablesVariants(program: string): string[] {
+  return [program, `${program}-legacy`];
+}
+
+/** The variant of the program that can add NAT rules. It is tried in a temporary network namespace. */
+export function findNatTool(program: string): Promise<string | undefined> {
+  return findVariant(program, (tool) => ['unshare', '--net', tool, '--wait', ...NAT_TRIAL]);
+}
+
+/** The variant of iptables that can use the filter table. */
+export function findFilterTool(): Promise<string | undefined> {
+  return findVariant('iptables', (tool) => [tool, '--wait', '-t', 'filter', '-S', 'OUTPUT']);
+}
+
+async function findVariant(program: string, trial: (tool: string) => string[]): Promise<string | undefined> {
+  for (const tool of iptablesVariants(program)) {
+    if ((await tryRun(trial(tool))) !== undefined) return tool;
   }
   return undefined;
 }

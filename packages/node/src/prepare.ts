@@ -4,8 +4,8 @@ import { access, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from '
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type Logger } from '@kubelab/component-base';
-import type { NodeMount } from '@kubelab/lab/plan';
-import { findIptables, findProgram, missingControllers } from '@kubelab/lab/processes';
+import { holdsPodLogs, type NodeMount } from '@kubelab/lab/plan';
+import { findNatTool, findProgram, missingControllers } from '@kubelab/lab/processes';
 import { MANIFESTS } from './children.ts';
 import type { NodeFlags } from './flags.ts';
 import { enforceLimits } from './limits.ts';
@@ -84,7 +84,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
 
 /** On a kernel without nftables, the node's processes find the legacy variants of the iptables programs first. */
 async function chooseIptables(): Promise<void> {
-  if ((await findIptables('iptables')) !== 'iptables-legacy') return;
+  if ((await findNatTool('iptables')) !== 'iptables-legacy') return;
   await mkdir(LEGACY_TOOLS, { recursive: true });
   for (const program of ['iptables', 'ip6tables']) {
     for (const suffix of ['', '-save', '-restore']) {
@@ -107,8 +107,10 @@ export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
   for (const [index, { hostPath, containerPath, readOnly }] of inOrder) {
     const waiting = join(WAITING_MOUNTS, String(index));
     try {
-      await bind(waiting, containerPath);
-      if (readOnly) await run('mount', ['-o', 'remount,bind,ro', containerPath]);
+      if (!holdsPodLogs(containerPath)) {
+        await bind(waiting, containerPath);
+        if (readOnly) await run('mount', ['-o', 'remount,bind,ro', containerPath]);
+      }
       await run('umount', [waiting]);
     } catch (error) {
       throw new Error(`${hostPath} cannot be mounted at ${containerPath}: ${errorMessage(error)}`, {

@@ -13,21 +13,25 @@ import {
   writeClaim,
   writeNodeFiles,
 } from '@kubelab/lab/folder';
-import { networkNames, probeNetns } from '@kubelab/lab/netns';
+import { networkNames, tryNode } from '@kubelab/lab/netns';
 import {
-  describeDriver,
   DRIVER_NAMES,
   type DriverName,
+  describeDriver,
   freeNodeName,
+  type Gap,
+  gapsNotice,
   JOIN_CONFIG,
   type JoinedLab,
   type JoinInfo,
   parseToken,
   planJoined,
+  withGaps,
 } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { apiClient } from '../cluster/clients.ts';
 import { oneOf } from '../core/flag-values.ts';
+import { requireFeatures } from '../core/restrictions.ts';
 import { discover } from '../join/discover.ts';
 import { writeJoinedFiles } from '../join/joined-files.ts';
 import { requireAddress, reserveLink } from '../join/reserve-link.ts';
@@ -82,7 +86,9 @@ export const join = defineCommand({
     const info = await readJoinInfo(client);
     const driver = usableDriver(flags.driver, info);
     const { hasContainers, hasMemberNetwork } = describeDriver(driver);
-    if (hasContainers) await requireNamespaces();
+    const gaps = hasContainers ? await requireNamespaces() : [];
+    requireFeatures(gaps, { ...info, runtime: info.runtime ?? 'docker' });
+    if (gaps.length > 0) terminalReporter().warn(`warning: ${gapsNotice(gaps)}`);
     await requireProxyMode(
       { ...info, driver },
       { mayInstall: false, report: { ...terminalReporter(), info: () => undefined } },
@@ -110,7 +116,7 @@ export const join = defineCommand({
       ...(link === undefined ? {} : { link: { vni: link.vni, remote: labAddress } }),
     };
     const others = await otherClaims(folder.path);
-    const plan = withOwnName(planJoined(joined, { name, folderName, driver }, place), others);
+    const plan = withOwnName(withGaps(planJoined(joined, { name, folderName, driver }, place), gaps), others);
     const state = { version: 1, plan, down: [] } as const;
     await folder.create(state);
     await writeClaim(claimOf(folder.path, plan));
@@ -157,13 +163,14 @@ function usableDriver(wanted: string | undefined, joined: JoinInfo): DriverName 
   return driver;
 }
 
-async function requireNamespaces(): Promise<void> {
-  const probe = await probeNetns();
+async function requireNamespaces(): Promise<readonly Gap[]> {
+  const probe = await tryNode();
   if (!probe.ok)
     throw new UsageError(
       `this machine cannot run nodes with containers: ${probe.why}`,
       'use "--driver hollow" to join a node that runs no containers',
     );
+  return probe.gaps ?? [];
 }
 
 /** Whether the lab's network is on this machine. */

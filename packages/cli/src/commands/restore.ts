@@ -5,7 +5,15 @@ import { UsageError } from '@kubelab/component-base';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
 import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
-import { describeDriver, describeLab, membersOf, relocatePlan, requestOf } from '@kubelab/lab/plan';
+import {
+  describeDriver,
+  describeLab,
+  gapsNotice,
+  membersOf,
+  relocatePlan,
+  requestOf,
+  withGaps,
+} from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { withArchiveFile } from '../archive-file.ts';
 import {
@@ -13,10 +21,11 @@ import {
   readHeader,
   SNAPSHOT,
   unpackBackup,
-  volumeFolders,
   VOLUMES,
+  volumeFolders,
 } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
+import { requireFeatures } from '../core/restrictions.ts';
 import { nameFlag } from '../core/text.ts';
 import { bringUp } from '../operations/start.ts';
 import { tell, terminalReporter } from '../terminal.ts';
@@ -44,14 +53,16 @@ async function restoreLab(file: string, name: string): Promise<void> {
   const folder = new LabFolder(name === COMMON.name.default ? header.plan.name : name);
   await using _lock = await takeCreationLock(folder, tell);
   if (existsSync(folder.path)) throw nameTaken(folder);
-  await requireDriver(header.plan.driver, { mayInstall: false, report });
+  const gaps = await requireDriver(header.plan.driver, { mayInstall: false, report });
+  requireFeatures(gaps, { ...header.plan, runtime: header.plan.runtime ?? 'docker' });
+  if (gaps.length > 0) report.warn(`warning: ${gapsNotice(gaps)}`);
   await requireProxyMode(header.plan, { mayInstall: false, report });
   const home = dirname(folder.path);
   await mkdir(home, { recursive: true });
   // Unpack on the same file system, so that folders can be renamed into place. The leading dot avoids a clash with a lab's name.
   await using scratch = await mkdtempDisposable(join(home, '.restore-'));
   await unpackBackup(file, scratch.path);
-  const lab = await makeLab(folder, header, scratch.path);
+  const lab = await makeLab(folder, { ...header, plan: withGaps(header.plan, gaps) }, scratch.path);
   if (header.plan.insecurePort !== undefined)
     tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
   const [images] = membersOf(lab.plan, 'images');

@@ -133,8 +133,25 @@ suite('kubeadm patches', () => {
     assert.equal(notices.length, 8);
   });
 
+  test('empty paths, removals and looser limits are reported', async () => {
+    const { notices } = await patched(
+      apiArgs("{requestheader-client-ca-file: '', tls-min-version: VersionTLS11}"),
+      '{kind: KubeletConfiguration, evictionHard: null}',
+    );
+    for (const notice of [
+      /ca-file .* an empty path/,
+      /tls-min-version .* ignored/,
+      /evictionHard .* removing it/,
+    ])
+      assert.match(notices.join('\n'), notice);
+    assert.deepEqual((await patched(apiArgs('{tls-min-version: VersionTLS12}'))).notices, []);
+  });
+
   const rejected: [patch: string, message: RegExp][] = [
     [apiArgs('{allow-privileged: false}'), /more open/],
+    [apiArgs('{oidc-signing-algs: RS256}'), /more open/],
+    [apiArgs('{tls-min-version: VersionTLS13}'), /more open/],
+    [apiArgs('{egress-selector-config-file: /etc/egress.yaml}'), /more open/],
     [apiArgs('{authorization-moed: RBAC}'), /more open/],
     ['{kind: KubeletConfiguration, authentication: {webhook: {enabled: false}}}', /more open/],
     [apiArgs('{audit-policy-file: /etc/policy.yaml}'), /policy.yaml is not mounted/],
@@ -195,6 +212,18 @@ suite('other settings of kind files', () => {
       notices.join('\n'),
       /^the mount .* has no effect.*\nport 6443 does not reach the control plane/,
     );
+  });
+
+  test("a mount that would hold the kubelet's logs is reported", async () => {
+    const extraMounts = ['/var/log', '/var/log/audit'].map((containerPath) => ({
+      hostPath: '/a',
+      containerPath,
+    }));
+    const notices: string[] = [];
+    withinDriverLimits(await read({ nodes: [{ extraMounts }] }), describeDriver('netns'), (notice) =>
+      notices.push(notice),
+    );
+    assert.match(notices.join('\n'), /^the mount \/var\/log is ignored: .*$/);
   });
 
   test('notices about ports and mounts depend on the driver', async () => {

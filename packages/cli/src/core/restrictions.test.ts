@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BRIDGE_GAP, controllerGap, type Gap } from '@kubelab/lab/plan';
-import { reasonAgainstDocker, requireFeatures } from './restrictions.ts';
+import { BRIDGE_GAP, controllerGap, type Gap, withGaps } from '@kubelab/lab/plan';
+import { expectsDocker, realNodesAdvice, reasonAgainstDocker, requireFeatures } from './restrictions.ts';
 
 const NO_TOOL: Gap = { feature: 'nftables', why: 'nft is not installed' };
 const NO_CGROUPS: Gap = { feature: 'cgroups', why: '/sys/fs/cgroup is not writable' };
@@ -17,4 +17,16 @@ test('a setting that needs a missing feature is rejected with the reason', () =>
   assert.doesNotThrow(() =>
     requireFeatures([NO_CGROUPS, NO_TOOL], { runtime: 'containerd', proxyMode: 'iptables' }),
   );
+});
+
+test('an engine that is configured, starting or denied is expected to work, even in a restricted container', () => {
+  assert.equal(expectsDocker({ state: 'stopped' }, 'tcp://docker.test:2375'), true);
+  for (const state of ['waking', 'denied'] as const) assert.equal(expectsDocker({ state }, undefined), true);
+  for (const state of ['absent', 'stopped'] as const) assert.equal(expectsDocker({ state }, ''), false);
+  assert.match(realNodesAdvice({ mend: 'start it' }, { isRestricted: true }), /Docker.*start it.*privileged/);
+});
+
+test("a plan gets this machine's gaps instead of another's", () => {
+  assert.deepEqual(withGaps({ gaps: [NO_TOOL] }, []), {});
+  assert.deepEqual(withGaps({ gaps: [NO_TOOL] }, [NO_CGROUPS]), { gaps: [NO_CGROUPS] });
 });

@@ -15,13 +15,18 @@ export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
   return gaps.find((gap) => !harmless(gap))?.why;
 }
 
+/** Whether there are signs that the user meant to use Docker, so that its absence is a fault and not a property of a sandbox. */
+export function expectsDocker({ state }: Pick<Engine, 'state'>, dockerHost: string | undefined): boolean {
+  return Boolean(dockerHost) || state === 'waking' || state === 'denied';
+}
+
 /** What the user can do if neither driver with containers works. */
 export function realNodesAdvice(
   docker: Pick<Obstacle, 'mend'>,
   netns: { readonly isRestricted?: boolean | undefined },
 ): string {
   return netns.isRestricted === true
-    ? 'run kubelab in a privileged container or a virtual machine, because this environment does not allow nested containers'
+    ? `make Docker available (${docker.mend}), or run kubelab in a privileged container or a virtual machine`
     : docker.mend;
 }
 

@@ -1,17 +1,17 @@
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
-import { LabFolder, type LabState, logFault, openCompose, openFolder, type OpenLab } from '@kubelab/lab';
+import { LabFolder, type LabState, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
 import { claimPlan, takeCreationLock } from '@kubelab/lab/folder';
 import {
   describeDriver,
   describeLab,
   extendPlan,
   gapsNotice,
-  kubeProxyOptionsOf,
   type LabConfig,
   type LabPlan,
   type LabRequest,
   planLab,
   requireCapability,
+  withGaps,
 } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { requireFeatures } from '../core/restrictions.ts';
@@ -21,7 +21,7 @@ import { chooseRuntime } from '../up/choose-runtime.ts';
 import { requireCniSupport } from '../up/cni.ts';
 import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
 import type { UpFlags } from '../up/flags.ts';
-import { proxyChoice, requireProxyMode } from '../up/proxy-mode.ts';
+import { proxyChoice, proxyOfFile, requireProxyMode } from '../up/proxy-mode.ts';
 import { requestOf, requireHosts, requireRoom } from '../up/request.ts';
 import { stopChanged } from '../up/stop-changed.ts';
 import type { Reporter } from './reporter.ts';
@@ -56,7 +56,7 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
     );
   const lab = await (state === undefined
     ? createLab(folder, request, found, options.notify ?? ((notice) => report.warn(`warning: ${notice}`)))
-    : extendLab(folder, state, request));
+    : extendLab(folder, state, request, found));
   return await bringUp(lab, report, { waitMs: options.settings.wait });
 }
 
@@ -71,9 +71,8 @@ export async function createLab(
   warn: Reporter['warn'],
 ): Promise<OpenLab> {
   const plan = await claimPlan(folder, undefined, request, (allocate) => ({
-    ...planLab(request, allocate),
+    ...withGaps(planLab(request, allocate), gaps),
     ...(isFallback && { isFallback }),
-    ...(gaps.length > 0 && { gaps }),
   }));
   if (gaps.length > 0) warn(gapsNotice(gaps));
   await folder.create({ version: 1, plan, down: [] });
@@ -81,9 +80,14 @@ export async function createLab(
   return openFolder(folder);
 }
 
-async function extendLab(folder: LabFolder, state: LabState, request: LabRequest): Promise<OpenLab> {
+async function extendLab(
+  folder: LabFolder,
+  state: LabState,
+  request: LabRequest,
+  { gaps }: Findings,
+): Promise<OpenLab> {
   const plan = await claimPlan(folder, state.plan, request, (allocate) =>
-    extendPlan(state.plan, request, allocate),
+    extendPlan(withGaps(state.plan, gaps ?? []), request, allocate),
   );
   const down = plan.members.filter(({ name }) => state.down.includes(name));
   await logFault(folder.images, 'start', down, () => folder.create({ version: 1, plan, down: [] }));
@@ -114,7 +118,7 @@ async function resolveRequest(
   requireCniSupport({ ...wanted, driver });
   requireHosts(driver, wanted, current);
   const config = withinDriverLimits(given, describeDriver(driver), tell);
-  const proxy = proxyChoice(settings, { ...current, ...kubeProxyOptionsOf(config) });
+  const proxy = proxyChoice(settings, { ...current, ...proxyOfFile(config, current, tell) });
   await requireProxyMode({ ...proxy, driver, kindCluster }, choice);
   const parts = await chooseParts(settings, config, { ...wanted, driver }, current, report.warn);
   const runtime =
@@ -123,7 +127,9 @@ async function resolveRequest(
       ? ((await chooseRuntime(driver, report.info)) ?? (needsContainerd(config) ? 'containerd' : undefined))
       : undefined);
   if (needsContainerd(config) && runtime !== 'containerd')
-    tell('the nodes do not run containerd, so config_path is ignored and only Docker Hub mirrors apply');
+    tell(
+      'the nodes do not run containerd, so config_path and insecure_skip_verify are ignored, and only Docker Hub mirrors apply',
+    );
   requireFeatures(gaps, { runtime, ...proxy });
   return {
     gaps,

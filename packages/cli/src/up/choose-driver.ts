@@ -10,8 +10,8 @@ import {
 import { type NetnsProbe, probeNetns, tryNode } from '@kubelab/lab/netns';
 import type { DriverName, Gap } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
+import { expectsDocker, realNodesAdvice, reasonAgainstDocker, sharesKernel } from '../core/restrictions.ts';
 import type { Reporter } from '../operations/reporter.ts';
-import { realNodesAdvice, reasonAgainstDocker, sharesKernel } from '../core/restrictions.ts';
 import { offerPackages } from './apt.ts';
 import { EngineError } from './errors.ts';
 import { hollowAlarm } from './hollow-notice.ts';
@@ -59,7 +59,10 @@ export async function chooseDriver(choice: Choice): Promise<ChosenDriver> {
   if (netns.ok) return chooseNetns(docker.why, netns.gaps ?? [], tell);
   const why = `${docker.why}; ${netns.why}`;
   // In a restricted sandbox there is nothing that the user could fix.
-  if (choice.insteadOfHollow !== undefined && netns.isRestricted !== true && threaded === undefined)
+  const isSandbox =
+    threaded !== undefined ||
+    (netns.isRestricted === true && !expectsDocker(engine, process.env.DOCKER_HOST));
+  if (choice.insteadOfHollow !== undefined && !isSandbox)
     throw new UsageError(
       `this machine cannot run nodes with containers (${why})`,
       `${docker.mend}, or ${choice.insteadOfHollow}`,

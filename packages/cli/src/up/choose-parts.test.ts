@@ -10,8 +10,8 @@ import {
   type LabPlan,
   type LabRequest,
   memberCommand,
-  planLab,
   PROGRAM_NAMES,
+  planLab,
   relocatePlan,
 } from '@kubelab/lab/plan';
 import { SMALL_LAB } from '@kubelab/lab/testing';
@@ -139,4 +139,13 @@ test('an upstream API server that is too old is rejected before a lab is planned
   t.after(() => rmSync(old, { recursive: true }));
   writeFileSync(join(old, 'kube-apiserver'), '#!/bin/sh\necho Kubernetes v1.33.5\n', { mode: 0o755 });
   await assert.rejects(up(['--upstream=apiserver', `--upstream-dir=${old}`]), /1\.33, but .* 1\.34 or newer/);
+});
+
+test("a control plane in containers keeps its flags if a kind file's patches have others", async () => {
+  const patch = '{kind: ClusterConfiguration, apiServer: {extraArgs: {event-ttl: 5m}}}';
+  const file = JSON.stringify({ kind: 'Cluster', kubeadmConfigPatches: [patch] });
+  for (const argv of [[], ['--apiserver-arg=api-audiences=a']]) {
+    const current = await up(argv, { driver: 'docker' });
+    assert.deepEqual((await up(argv, { current, driver: 'docker', file })).extraArgs, current.extraArgs);
+  }
 });

@@ -2,21 +2,21 @@ import { execFile } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { errorMessage, type Flags, type FlagSpecs, UsageError } from '@kubelab/component-base';
+import { errorMessage, type FlagSpecs, type Flags, UsageError } from '@kubelab/component-base';
 import {
   AUDIT_LOG,
   componentFiles,
   isSetByLab,
   isUpstream,
   type LabConfig,
-  labNetworks,
   type LabPlan,
   type LabRequest,
+  labNetworks,
   type OutsideStore,
+  PARTS,
   type Part,
   type PartArgs,
   type PartChoices,
-  PARTS,
   PROGRAM_NAMES,
   readParts,
   withArgs,
@@ -104,16 +104,27 @@ export async function chooseParts(
 
   const upstream: Partial<Record<Part, string>> = {};
   for (const part of parts) upstream[part] = await programFor(part, folder, current?.upstream?.[part]);
-  const extraArgs = argsOf(flags, config, current?.extraArgs);
+  const isFixed = current !== undefined && (wanted.driver === 'docker' || wanted.controlPlanePods === true);
+  const differs = (args: PartArgs) => JSON.stringify(args) !== JSON.stringify(current?.extraArgs ?? {});
+  // Earlier versions ignored the patches of a kind file, and the command that created such a lab must still start it.
+  const keepsArgs =
+    isFixed &&
+    config.pathsFrom !== undefined &&
+    config.extraArgs !== undefined &&
+    differs(argsOf(flags, config, current.extraArgs));
+  if (keepsArgs)
+    warn(
+      `warning: the extraArgs of the file are ignored: the control plane of lab "${current.name}" keeps the flags that it was created with`,
+    );
+  const extraArgs = argsOf(flags, keepsArgs ? { notices: [] } : config, current?.extraArgs);
   if (store !== undefined && extraArgs.etcd !== undefined)
     throw new UsageError('a lab with "--store" has no etcd members of its own to pass flags to');
-  const argsChange = JSON.stringify(extraArgs) !== JSON.stringify(current?.extraArgs ?? {});
-  if (current !== undefined && argsChange && (wanted.driver === 'docker' || wanted.controlPlanePods === true))
+  if (isFixed && differs(extraArgs))
     throw new UsageError(
       `the control plane of lab "${current.name}" runs in containers, whose flags cannot be changed`,
       'choose another --name',
     );
-  const componentMounts = config.componentMounts ?? current?.componentMounts;
+  const componentMounts = (isFixed ? undefined : config.componentMounts) ?? current?.componentMounts;
   requireFiles({ extraArgs, componentMounts }, wanted);
   const versions: Partial<Record<Part, ProgramVersion>> = {};
   for (const part of PARTS) {

@@ -2,9 +2,11 @@
 import {
   AUDIT_LOG,
   type DriverCapabilities,
+  holdsPodLogs,
   isWithin,
   type LabConfig,
   MEMBER_ADDRESS,
+  NODE_LOGS,
   type NodePort,
 } from '@kubelab/lab/plan';
 
@@ -16,6 +18,11 @@ export function withinDriverLimits(config: LabConfig, driver: DriverCapabilities
   const isDropped = ({ protocol }: NodePort) => driver.balancerForwardsNodePorts && protocol === 'UDP';
   for (const { containerPort } of (config.nodes ?? []).flatMap(({ ports = [] }) => ports.filter(isDropped)))
     tell(`port ${containerPort}/UDP is ignored: only the docker driver can publish UDP ports`);
+  const paths = (config.nodes ?? []).flatMap(({ mounts = [] }) => mounts.map((mount) => mount.containerPath));
+  // In a container, the node's log folder covers only its own part of a mount such as /var.
+  for (const path of new Set(paths.filter(holdsPodLogs)))
+    if (!driver.needsEngine || isWithin(path, NODE_LOGS))
+      tell(`the mount ${path} is ignored: the kubelet would delete the host's files among the logs of pods`);
   const local = (config.loopbackPorts ?? []).filter((port) => !isDropped(port));
   for (const port of new Set(local.map(({ containerPort }) => containerPort)))
     tell(
@@ -63,5 +70,5 @@ function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
 
 /** Whether the file has registry settings that the Docker runtime cannot apply. */
 export function needsContainerd({ registries }: LabConfig): boolean {
-  return registries?.hostsDir !== undefined || registries?.hostMirrors !== undefined;
+  return (registries?.hostsDir ?? registries?.hostMirrors ?? registries?.unverified) !== undefined;
 }

@@ -10,7 +10,7 @@ import { composePlan, memberCommand } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 import { onlyPrograms } from '@kubelab/lab/testing';
 import { SILENT } from '../operations/reporter.ts';
-import { kernelHasIpvs, proxyChoice, requireProxyMode } from './proxy-mode.ts';
+import { kernelHasIpvs, proxyChoice, proxyOfFile, requireProxyMode } from './proxy-mode.ts';
 
 const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" instead/;
 const hasTool = (await missingTools(['ipvsadm'])).length === 0;
@@ -67,4 +67,13 @@ test('on a kernel without IPVS, up rejects the mode before it creates anything',
   const env = { ...process.env, KUBELAB_HOME: home };
   await assert.rejects(promisify(execFile)(process.execPath, words, { env }), { code: 1, stderr: NO_IPVS });
   assert.deepEqual(await readdir(home), []);
+});
+
+test("a kind file's mode is not applied to a lab that was created without one", () => {
+  const notices: string[] = [];
+  const config = { notices: [], pathsFrom: '.', proxyMode: 'ipvs' };
+  const modes = [undefined, {}].map(
+    (lab) => proxyOfFile(config, lab, (notice) => notices.push(notice)).proxyMode,
+  );
+  assert.deepEqual([modes, notices.length], [['ipvs', undefined], 1]);
 });

@@ -7,6 +7,7 @@ import {
   KUBE_PROXY_OPTIONS,
   type KubeProxyOptions,
   kubeProxyOptionsOf,
+  type LabConfig,
   type LabPlan,
 } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
@@ -28,6 +29,18 @@ export function proxyChoice(flags: UpFlags, current: KubeProxyOptions | undefine
   if (given.ipvsScheduler !== undefined && options.proxyMode !== 'ipvs')
     throw new UsageError('"--ipvs-scheduler" only has an effect in ipvs mode', 'add "--proxy-mode ipvs"');
   return options;
+}
+
+/** The kube-proxy options of a file. Earlier versions ignored those of a kind file, so a lab that has no mode does not get one from it. */
+export function proxyOfFile(
+  config: LabConfig,
+  current: KubeProxyOptions | undefined,
+  tell: (notice: string) => void,
+): KubeProxyOptions {
+  const isKept = config.pathsFrom !== undefined && current !== undefined && current.proxyMode === undefined;
+  if (!isKept || config.proxyMode === undefined) return kubeProxyOptionsOf(config);
+  tell(`the file's mode of kube-proxy is ignored for an existing lab: use "--proxy-mode" to change it`);
+  return {};
 }
 
 /** Checks that this machine supports the kube-proxy mode, and installs ipvsadm if the netns driver needs it. */

@@ -42,3 +42,12 @@ export function gapsNotice(gaps: readonly Gap[]): string {
   const lines = gaps.map((gap) => `  - ${effectOf(gap)} (${gap.why})`);
   return ['this machine restricts the lab; run "kubelab doctor" for advice:', ...lines].join('\n');
 }
+
+/** The plan with these gaps instead of its own. */
+export function withGaps<Plan extends { readonly gaps?: readonly Gap[] | undefined }>(
+  plan: Plan,
+  gaps: readonly Gap[],
+): Plan {
+  const { gaps: _, ...rest } = plan;
+  return (gaps.length > 0 ? { ...rest, gaps } : rest) as Plan;
+}

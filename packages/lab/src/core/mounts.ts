@@ -29,3 +29,11 @@ export function isWithin(path: string, folder: string): boolean {
 export function hostPathOf({ hostPath, isInLab }: NodeMount, labFolder: string): string {
   return isInLab === true ? posix.join(labFolder, hostPath) : hostPath;
 }
+
+export const NODE_LOGS = '/var/log';
+
+/** Whether a mount at this path would hold the logs of pods. The kubelet deletes the files that it does not know there. */
+export function holdsPodLogs(path: string): boolean {
+  const folders = ['pods', 'containers', 'removed-pods'].map((name) => `${NODE_LOGS}/${name}`);
+  return folders.some((folder) => isWithin(path, folder) || isWithin(folder, path));
+}

@@ -8,42 +8,25 @@ export {
 } from '../core/component-files.ts';
 export { controlPlaneNodes, hostedBy, workerCount } from '../core/control-plane-pods.ts';
 export {
+  DRIVER_NAMES,
+  type DriverCapabilities,
   describeDriver,
   describeLab,
   describeMember,
-  DRIVER_NAMES,
-  type DriverCapabilities,
   type LabDescription,
   type MemberDescription,
   requireCapability,
   requireManagedMembers,
 } from '../core/description.ts';
-export { pageUrl } from '../core/member-command.ts';
 export {
-  ANY_ENGINE,
-  type Engine,
-  type EngineAnswers,
-  type EngineInfo,
-  type EngineMode,
-  hasSecurityOption,
-  hidePassword,
-  type Host,
-  isWsl,
-  type Obstacle,
-  readEngine,
-  refusalOf,
-  type RunningEngine,
-  socketOf,
-  USUAL_MTU,
-} from '../drivers/docker/core/engine.ts';
-export {
-  HIDDEN_LOGIN,
-  nodeRegistries,
-  OF_DESKTOP,
-  type ProxyFiles,
-} from '../drivers/docker/core/engine-registries.ts';
-export { BRIDGE_GAP, controllerGap, effectOf, type Feature, type Gap, gapsNotice } from '../core/gaps.ts';
-export { CONTROLLERS } from '../drivers/docker/core/rootless.ts';
+  BRIDGE_GAP,
+  controllerGap,
+  effectOf,
+  type Feature,
+  type Gap,
+  gapsNotice,
+  withGaps,
+} from '../core/gaps.ts';
 export { IP_FAMILIES, labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
 export {
   type BootstrapToken,
@@ -53,8 +36,8 @@ export {
   JOIN_GROUP,
   JOIN_LINKS,
   NODE_ACCOUNTS,
-  nodeEnvironmentOf,
   type NodeLink,
+  nodeEnvironmentOf,
   parseLinks,
   parseToken,
   planJoined,
@@ -68,21 +51,27 @@ export {
   type KindAddon,
   type KindWorkload,
 } from '../core/kind-addons.ts';
-export { lastError, readableLine } from '../core/last-error.ts';
 export {
   KUBE_PROXY_OPTIONS,
   type KubeProxyOptions,
   kubeProxyFlags,
   kubeProxyOptionsOf,
 } from '../core/kube-proxy-options.ts';
-export { flagList, type FlagValues, memberCommand, registryForward } from '../core/member-command.ts';
+export { lastError, readableLine } from '../core/last-error.ts';
+export {
+  type FlagValues,
+  flagList,
+  memberCommand,
+  pageUrl,
+  registryForward,
+} from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
+export { holdsPodLogs, isWithin, mountAt, NODE_LOGS } from '../core/mounts.ts';
 export { type MarkedNode, marksOf, marksPatch, type NodeMarks } from '../core/node-marks.ts';
-export { isWithin, mountAt } from '../core/mounts.ts';
 export { isNodeName, NODE_NAME_MAX } from '../core/node-names.ts';
 export {
-  apiAddress,
   type ApiListener,
+  apiAddress,
   balancerOf,
   CONTROL_PLANE_MAX,
   type DriverName,
@@ -94,18 +83,24 @@ export {
   type JoinInfo,
   type LabPlan,
   LESSON_NODES,
-  machineName,
   MEMBER_KINDS,
   type MemberKind,
   type MemberPlan,
+  machineName,
   membersOf,
-  type NodeRuntime,
   NODES_MAX,
+  type NodeRuntime,
   type Timings,
 } from '../core/plan.ts';
-export { type Allocator, extendPlan, type LabRequest, planLab } from '../core/planning.ts';
-export { hasProxy, isLoopbackUrl, proxiesOf, PROXY_VARIABLES } from '../core/proxies.ts';
-export { relocatePlan, requestOf } from '../core/planning.ts';
+export {
+  type Allocator,
+  extendPlan,
+  type LabRequest,
+  planLab,
+  relocatePlan,
+  requestOf,
+} from '../core/planning.ts';
+export { hasProxy, isLoopbackUrl, PROXY_VARIABLES, proxiesOf } from '../core/proxies.ts';
 export type {
   KubeletArgs,
   LabCni,
@@ -123,12 +118,36 @@ export {
   isSetByLab,
   isUpstream,
   type OutsideStore,
+  PARTS,
   type Part,
   type PartArgs,
   type PartChoices,
-  PARTS,
   PROGRAM_NAMES,
   readParts,
   upstreamProgram,
   withArgs,
 } from '../core/upstream.ts';
+export {
+  ANY_ENGINE,
+  type Engine,
+  type EngineAnswers,
+  type EngineInfo,
+  type EngineMode,
+  type Host,
+  hasSecurityOption,
+  hidePassword,
+  isWsl,
+  type Obstacle,
+  type RunningEngine,
+  readEngine,
+  refusalOf,
+  socketOf,
+  USUAL_MTU,
+} from '../drivers/docker/core/engine.ts';
+export {
+  HIDDEN_LOGIN,
+  nodeRegistries,
+  OF_DESKTOP,
+  type ProxyFiles,
+} from '../drivers/docker/core/engine-registries.ts';
+export { CONTROLLERS } from '../drivers/docker/core/rootless.ts';

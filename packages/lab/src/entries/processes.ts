@@ -1,18 +1,18 @@
 /** Finds and runs programs, and keeps processes running. */
 export { bundleMembers } from '../drivers/bundle-members.ts';
 export { processSpec } from '../drivers/process-spec.ts';
+export { findNatTool } from '../iptables.ts';
+export { missingControllers } from '../processes/cgroups.ts';
+export { endLeftovers, recordPids } from '../processes/leftovers.ts';
 export {
   type EndSignal,
-  ProcessManager,
   type KeptProcess,
+  ProcessManager,
   type ProcessSpec,
   type RunningProcess,
   type SharedSpec,
   type Spawn,
 } from '../processes/process-manager.ts';
-export { findIptables } from '../iptables.ts';
-export { missingControllers } from '../processes/cgroups.ts';
-export { endLeftovers, recordPids } from '../processes/leftovers.ts';
 export { spawnProcess } from '../processes/spawn.ts';
 export { startProxy, stopProxy } from '../proxy/control.ts';
 export { areChildrenShielded, outputOf, run, runHere, shieldChildren, tryRun } from '../run.ts';

@@ -3,9 +3,9 @@ import { quantityValue } from '@kubelab/api/quantity';
 import { componentMounts } from '../../core/component-files.ts';
 import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hasIpv6 } from '../../core/ip-family.ts';
-import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
-import { hostPathOf, type NodeMount } from '../../core/mounts.ts';
-import { type LabPlan, machineName, type MemberPlan } from '../../core/plan.ts';
+import { type MemberPaths, memberCommand } from '../../core/member-command.ts';
+import { holdsPodLogs, hostPathOf, type NodeMount } from '../../core/mounts.ts';
+import { type LabPlan, type MemberPlan, machineName } from '../../core/plan.ts';
 import type { MemberState } from '../driver.ts';
 import { LABELS } from './objects.ts';
 import { sharedCommand, sharingWith } from './shared-container.ts';
@@ -221,7 +221,9 @@ function extras({ node }: MemberPlan, context: ContainerContext): string[] {
   // The node covers /var/log with a folder of its data, and takes the mounts in that folder along.
   const placed = (node?.mounts ?? []).map((mount) => ({
     ...mount,
-    containerPath: mount.containerPath.replace(/^\/var(?=\/log(\/|$))/, CONTAINER_PATHS.data),
+    containerPath: holdsPodLogs(mount.containerPath)
+      ? mount.containerPath
+      : mount.containerPath.replace(/^\/var(?=\/log\/)/, CONTAINER_PATHS.data),
   }));
   const mounts = bindMounts(placed, context);
   const ports = (node?.ports ?? []).flatMap((port) => [

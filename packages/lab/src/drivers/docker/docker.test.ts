@@ -51,6 +51,20 @@ suite('containers of a lab', () => {
     assert.ok(words.includes('/labs/lab/data/audit:/var/lib/kubelab/log/audit'));
   });
 
+  test("a mount never becomes a folder of the kubelet's logs", () => {
+    for (const containerPath of [
+      '/var/log',
+      '/var/log/',
+      '/var/log/pods',
+      '/var/log/containers/a',
+      '/var/log/removed-pods',
+    ]) {
+      const mounts = [{ hostPath: '/host', containerPath, readOnly: false }];
+      const { words } = spec('node-1', {}, planLab({ ...request, nodeSettings: [{ mounts }] }, allocator));
+      assert.ok(words.includes(`/host:${containerPath}`), containerPath);
+    }
+  });
+
   test('only nodes are privileged on podman and rootless engines, and have no device rules there', () => {
     for (const engine of [{ isRootless: true }, { isPodman: true }]) {
       const { words } = spec('node-1', engine);

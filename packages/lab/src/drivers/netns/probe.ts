@@ -1,7 +1,7 @@
 /** Checks whether this machine can run the `netns` driver, and finds the features that its nodes would lack. */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { errorMessage } from '@kubelab/component-base';
@@ -48,21 +48,24 @@ export async function probeNetns(): Promise<NetnsProbe> {
 export async function tryNode(): Promise<NetnsProbe> {
   const probe = await probeNetns();
   if (!probe.ok) return probe;
-  const name = `kubelab.probe-${randomBytes(4).toString('hex')}`;
+  const home = existingParent(resolve(labHome()));
+  const listed = await Promise.all([home, '/run/netns'].map((folder) => readdir(folder).catch(() => [])));
+  for (const left of abandonedTrials(listed.flat())) await removeTrial(left, home).catch(() => undefined);
+  const name = `kubelab.probe-${process.pid}-${randomBytes(4).toString('hex')}`;
   const cgroup = `${name}/node`;
   await using cleanup = new AsyncDisposableStack();
   const step = (what: string, words: readonly string[]) =>
     run(words, undefined, TRIAL_MS).catch((error: unknown) => {
-      throw new Error(`${what}: ${error instanceof CommandError ? lastLines(error) : errorMessage(error)}`);
+      const why = error instanceof CommandError ? lastLines(error) : errorMessage(error);
+      throw new Error(`${what}: ${why}`, { cause: error });
     });
   try {
     // This changes nothing, but needs the same privilege as adding the lab's interface.
     await step("cannot configure this machine's network", ['ip', 'link', 'set', 'dev', 'lo']);
     await step('cannot create a network namespace', ['ip', 'netns', 'add', name]);
-    cleanup.defer(async () => void (await tryRun(['ip', 'netns', 'delete', name])));
-    const folder = await mkdtemp(join(existingParent(resolve(labHome())), '.kubelab-probe-'));
-    cleanup.defer(() => rm(folder, { recursive: true, force: true }));
-    cleanup.defer(() => removeCgroup(name));
+    cleanup.defer(() => removeTrial(name, home));
+    const folder = join(home, `.${name}`);
+    await mkdir(folder, { mode: 0o700 });
     const data = join(folder, 'data/probe');
     const node = nodeEntry({ name: 'probe', namespace: name, cgroup, data, hidden: folder });
     const script = fileURLToPath(new URL('probe.sh', import.meta.url));
@@ -84,8 +87,38 @@ export async function tryNode(): Promise<NetnsProbe> {
         : [];
     return { ok: true, gaps: [...controllers.map(controllerGap), ...found, ...userNamespace] };
   } catch (error) {
-    return restricted(errorMessage(error));
+    return { ok: false, why: errorMessage(error), isRestricted: isRestriction((error as Error).cause) };
   }
+}
+
+/** Whether a step of the trial was refused, as opposed to running out of time or resources. */
+export function isRestriction(error: unknown): boolean {
+  const exhausted = /no space left|quota exceeded|cannot allocate memory|too many open files/i;
+  return error instanceof CommandError && error.code !== null && !exhausted.test(error.stderr);
+}
+
+/** The trials among these namespaces and folders whose process has ended without removing them, as after Ctrl+C. */
+export function abandonedTrials(entries: readonly string[]): Set<string> {
+  return new Set(
+    entries.flatMap((entry) => {
+      const [, name, pid] = /^\.?(kubelab\.probe-(\d+)-[\da-f]{8})$/.exec(entry) ?? [];
+      return name === undefined || isRunning(Number(pid)) ? [] : [name];
+    }),
+  );
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
+  }
+}
+
+async function removeTrial(name: string, home: string): Promise<void> {
+  removeCgroup(name);
+  await tryRun(['ip', 'netns', 'delete', name]);
+  await rm(join(home, `.${name}`), { recursive: true, force: true });
 }
 
 function restricted(why: string): NetnsProbe {
@@ -99,7 +132,8 @@ function readGaps(output: string): Gap[] {
 }
 
 /** A script's own message follows that of the tool which failed. */
-function lastLines({ stderr, message }: CommandError): string {
+function lastLines({ stderr, message, isTimeout }: CommandError): string {
+  if (isTimeout) return `timed out after ${TRIAL_MS / 1000} seconds`;
   const lines = stderr.split('\n').filter((line) => /^(?!warning:)\S/.test(line));
   return lines.slice(-2).join('; ').replaceAll('error: ', '') || message;
 }
