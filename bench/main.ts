@@ -9,7 +9,7 @@ import { machine } from './support/machine.ts';
 
 const USAGE = `usage: npm run bench [-- name …] [-- --json FILE] [-- --pods N]
 ${measures.map(({ name, summary }) => `  ${name.padEnd(10)} ${summary}`).join('\n')}
-flags of beside:
+flags for beside:
   --rows A,B  run only these rows: ${BESIDE_ROWS.join(', ')}
   --rounds N  the number of rounds (default 3)
   --alone     run only kubelab's components, and print values instead of ratios

@@ -67,7 +67,9 @@ test('a script that calls kind creates, uses and deletes a cluster', { timeout: 
   });
 });
 
-test('kubeadm patches take effect, and -q names what is left', { timeout: 300_000 }, async () => {
+test('kubeadm patches take effect, and ignored keys are reported even with -q', {
+  timeout: 300_000,
+}, async () => {
   await using caller = new KindCaller('hollow');
   await caller.output('kubelab kind --install bin');
   const patch =

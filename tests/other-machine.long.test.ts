@@ -107,7 +107,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
       });
   });
 
-  test('when it dies, its pods move, and it can rejoin', async () => {
+  test('when the node dies, its pods move, and it can rejoin', async () => {
     const image = `--image=${TEST_IMAGE}`;
     await lab.kubectlOk(['create', 'deployment', 'moving', image, '--replicas=4']);
     await lab.kubectlOk(['rollout', 'status', 'deployment/moving', '--timeout=120s']);

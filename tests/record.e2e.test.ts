@@ -196,7 +196,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       }
     });
 
-    test('it shows explanations, writers, traces, scheduling decisions, logs and what is missing', async () => {
+    test('it shows explanations, who made each write, traces, scheduling decisions, logs and what is missing', async () => {
       await sees('.explanation', 'needs the Secret absent');
       const pod = must(recording.placements.find(({ node }) => node === 'node-1')?.pod);
       await go(`#/objects/-/v1/pods/${pod}?tab=why`);

@@ -5,7 +5,10 @@ import { cpuMs, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
 
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
 
-/** Runs all controllers and no scheduler. To exclude their startup, they first create and collect the pod of another Deployment. */
+/**
+ * Runs all controllers and no scheduler. To exclude their startup time, they first create and
+ * garbage-collect the pod of another Deployment.
+ */
 export const deployment: Trial = {
   figures: {
     deployment: { what: "time until a Deployment's last pod is created", unit: 's', atMost: 0.8 },

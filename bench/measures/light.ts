@@ -15,7 +15,7 @@ const UP_MS = 300_000;
 /** Times `kubelab up --light` and a start of etcd and kube-apiserver, alternately. Then measures many idle light labs. */
 export const light: Measure = {
   name: 'light',
-  summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle ones`,
+  summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle labs`,
   async run(context) {
     // Starting the first lab bundles the sources and fills the compile cache. That lab settles while the other labs start.
     const first = await up(context, 'first');

@@ -69,13 +69,13 @@ export const podCpu: Measure = {
         what: `CPU per pod (${count} pods): containerd alone`,
         unit: 'ms',
         value: alone,
-        note: `of which the daemon ${ms(direct('daemon'))}, our network plugin and the launch of shims ${ms(direct('plugins'))}`,
+        note: `includes: daemon ${ms(direct('daemon'))}, kubelab's network plugin and shim startup ${ms(direct('plugins'))}`,
       },
       {
         what: `CPU per pod (${count} pods): the whole node`,
         unit: 'ms',
         value: ours('node'),
-        note: `of which the daemon ${ms(ours('daemon'))}, the kubelet ${ms(ours('kubelet'))}, other components ${ms(ours('helpers'))}`,
+        note: `includes: daemon ${ms(ours('daemon'))}, kubelet ${ms(ours('kubelet'))}, other components ${ms(ours('helpers'))}`,
       },
       {
         ...ratio,

@@ -48,7 +48,7 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
         what: `${names.length} pods at once on one node (${runtime})`,
         unit: 's',
         value: burstMs / 1000,
-        note: `${running} run; ${lost === 0 ? 'the node stayed Ready' : `the node was not Ready ${lost} times`}`,
+        note: `${running} running; ${lost === 0 ? 'the node stayed Ready' : `the node was not Ready ${lost} times`}`,
       },
     );
     await lab.remove();

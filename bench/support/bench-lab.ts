@@ -30,7 +30,7 @@ export async function startLab(
   words: readonly string[] = [],
   env: Readonly<Record<string, string>> = {},
 ): Promise<BenchLab> {
-  // Two benchmarks on one machine must not share a lab's namespaces.
+  // Benchmarks that run on the same machine at the same time must not share a lab's namespaces.
   const lab = new TestLab('bench');
   context.defer(() => lab.remove());
   const startMs = performance.now();

@@ -179,7 +179,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
 
 type Parts = ReturnType<typeof createParts>;
 
-/** Dependencies whose store `create` has wrapped. Without that step, a server would ignore its flags for encryption. */
+/** The dependency objects whose store was wrapped by `create`. Without that step, a server would ignore its encryption flags. */
 const wrapped = new WeakSet<ApiServerDeps>();
 
 /** An API server without ports. Listeners and tests send their requests to `pipeline`. */
@@ -209,7 +209,7 @@ export class ApiServer {
       throw error;
     }
     this.#joined = this.#parts.joinParts().finally(removeFiles);
-    // `load` reports a failure.
+    // If this fails, `load` reports the error.
     this.#joined.catch(() => undefined);
     ({
       pipeline: this.pipeline,

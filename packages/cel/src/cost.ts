@@ -111,15 +111,15 @@ interface Estimate {
 }
 
 /**
- * The highest possible cost of a checked expression, with variables as large as their types allow. `self` is the type of the value that a
- * schema's rule is about, if it is one.
+ * The highest possible cost of a checked expression, with variables as large as their types allow. For a schema's validation rule, `self`
+ * is the type of the value being validated.
  */
 export function estimateCost(root: Expression, self?: CelType): number {
   return estimate(root, new Map(self === undefined ? [] : [[SELF, { cost: 0, declared: self }]])).cost;
 }
 
 type Locals = ReadonlyMap<string, Estimate>;
-/** Not a possible name of a variable. */
+/** This is not a valid identifier, so it cannot clash with a variable. */
 const SELF = '@self';
 
 function estimate(node: Expression, locals: Locals): Estimate {

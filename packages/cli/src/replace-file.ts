@@ -35,7 +35,9 @@ export async function replaceFile(
   }
 }
 
-/** Which of this process's open files a path such as `/dev/stdout` names. Even if it is redirected to a file, that must not be replaced. */
+/**
+ * The open stream of this process that a path such as `/dev/stdout` refers to. It must not be replaced, even if it is redirected to a file.
+ */
 export function ownStream(path: string): 'stdout' | 'stderr' | 'other' | undefined {
   const name = /^\/(?:dev|dev\/fd|proc\/self\/fd)\/(stdout|stderr|stdin|\d+)$/.exec(resolve(path))?.[1];
   if (name === 'stdout' || name === '1') return 'stdout';

@@ -4,7 +4,9 @@ import { mkdir, mkdtemp } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** Docker Desktop and colima create these in the home folder. They are the only sign of a virtual machine that needs no running engine. */
+/**
+ * Docker Desktop and colima create these in the home folder. They are the only way to detect a virtual machine without a running engine.
+ */
 const VM_FOLDERS = ['.docker/desktop', '.colima'];
 const SYSTEM_TEMPORARY = /^(\/private)?(\/tmp$|\/var\/folders\/)/;
 
@@ -14,8 +16,8 @@ export function userCache(): string {
 }
 
 /**
- * Creates a folder for a temporary lab. Containers mount its files, and an engine in a virtual machine may see only the home folder. So
- * the user's cache replaces the system's temporary folder there. A `TMPDIR` that the user has chosen is kept.
+ * Creates a folder for a temporary lab. Containers mount its files, and an engine in a virtual machine may see only the home folder. In
+ * that case the user's cache is used instead of the system's temporary folder, unless the user has set `TMPDIR`.
  */
 export async function temporaryLabFolder(prefix: string, platform = process.platform): Promise<string> {
   const mayUseVm = platform === 'darwin' || VM_FOLDERS.some((name) => existsSync(join(homedir(), name)));

@@ -177,7 +177,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     try {
       return (await (await transportTo(server)).call(request, READY_TIMEOUT_MS)).code === 200;
     } catch {
-      // The client stays with its current server, whatever the reason.
+      // Whatever the error was, the client stays with its current server.
       return false;
     }
   }

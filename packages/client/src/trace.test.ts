@@ -96,7 +96,7 @@ test('if there are too many causes, the first and the newest are kept', () => {
   );
 });
 
-test('writes carry an ASCII trace header of limited size, and work is sent once with a write of its object', async (t) => {
+test('writes carry an ASCII trace header of limited size, and the work on an object is reported once, with a write to it', async (t) => {
   const headers: (string | undefined)[] = [];
   const server = http.createServer((request, response) => {
     headers.push(request.headers[TRACE_HEADER] as string | undefined);

@@ -21,7 +21,7 @@ test('calls to a fast disk always block, despite an occasional slow response', (
   }
 });
 
-test('calls to a slow disk block less and less often, until it is fast again', () => {
+test('calls to a slow disk block less and less often, until the disk is fast again', () => {
   const patience = new AdaptiveWait(0.5);
   assert.ok(waitedFor(patience, 20_000, 10) < 100);
   while (!patience.mayBlock());

@@ -9,7 +9,7 @@ declare const WebAssembly: {
 const BLOCK_BYTES = 4096;
 /** Logs are written sequentially, so this reads ahead. Each read costs as much as an unsynced write. */
 const READ_BYTES = 32 * 1024;
-/** Room for one write, including the rest of the blocks at both of its ends. */
+/** The buffer size for one write, including the padding to whole blocks at both ends. */
 const ROOM_BYTES = 128 * 1024;
 const PAGE_BYTES = 64 * 1024;
 

@@ -6,7 +6,7 @@ const ADDED_MIN = 64;
  *
  * When V8 rehashes a Map that is full of deleted entries, the old table keeps a pointer to the new one. Once one old table has reached the
  * old generation, all later ones count as alive until the next full collection, and so does everything that they refer to: most of 100 000
- * requests, 50 MB. So the Map is replaced by a new one, which no old table points to, before it is rehashed often.
+ * requests, 50 MB. To prevent this, the Map is periodically replaced by a new one that no old table points to.
  */
 export class ChurnMap<K, V> {
   #map = new Map<K, V>();

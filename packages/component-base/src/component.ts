@@ -48,7 +48,7 @@ export async function runComponent<const S extends FlagSpecs>(
   }
 }
 
-/** Detects invalid flag values that are only found during startup: the error starts with the flag's name, or is about the flag's file. */
+/** Detects flag values that only turn out to be invalid at startup: the error starts with the flag's name or concerns the flag's file. */
 function wrongFlag(error: unknown, flags: Readonly<Record<string, unknown>>): Error | undefined {
   if (!(error instanceof Error)) return undefined;
   if (error instanceof UsageError || /^--[a-z]/.test(error.message)) return error;

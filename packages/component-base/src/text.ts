@@ -30,12 +30,12 @@ export function textEncodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le
   return 'utf-8';
 }
 
-/** Text that is not percent-encoded correctly is taken as it is. */
+/** Returns the text unchanged if its percent-encoding is invalid. */
 export function percentDecoded(text: string): string {
   return attempt(() => decodeURIComponent(text)) ?? text;
 }
 
-/** For sorting: by code units, whatever the locale. */
+/** A comparator that sorts by code units, regardless of the locale. */
 export function compareText(a = '', b = ''): number {
   return a < b ? -1 : Number(a > b);
 }

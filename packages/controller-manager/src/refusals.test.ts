@@ -184,7 +184,7 @@ test('a CronJob warns about a Job that it cannot replace', async (t) => {
   assert.match(warnings(harness).join(), /^FailedDelete: .*exceeded quota/);
 });
 
-test('a Service warns when its EndpointSlices are rejected', async (t) => {
+test('a Service gets a Warning event when its EndpointSlices are rejected', async (t) => {
   const harness = await startHarness((deps) => [endpointSliceController(deps)], {
     prepare(fake) {
       fake.intercept(failing({ verb: 'create', resource: 'endpointslices' }, refusal, ALWAYS));
@@ -229,7 +229,7 @@ test('a provisioned volume that cannot be created or deleted causes a warning, a
   assert.deepEqual(client.objects(PersistentVolume), []);
 });
 
-test('a volume warns when its recycler pod is rejected', async (t) => {
+test('a volume gets a Warning event when its recycler pod is rejected', async (t) => {
   const harness = await startHarness((deps) => [persistentVolumeBinder(deps)], {
     prepare(fake) {
       const spec = { ...volumeSpec, persistentVolumeReclaimPolicy: 'Recycle', hostPath: { path: '/data' } };
@@ -244,7 +244,7 @@ test('a volume warns when its recycler pod is rejected', async (t) => {
   assert.match(warnings(harness).join(), /^VolumeFailedRecycle: .*exceeded quota/);
 });
 
-test('a pod warns while its VolumeAttachment is rejected', async (t) => {
+test('a pod gets a Warning event while its VolumeAttachment is rejected', async (t) => {
   const harness = await startHarness((deps) => [attachDetachController(deps)], {
     prepare(fake) {
       const csi = { driver: 'disks.example.org', volumeHandle: 'disk' };
@@ -268,7 +268,7 @@ test('a pod warns while its VolumeAttachment is rejected', async (t) => {
   assert.equal(client.objects(VolumeAttachment).length, 1);
 });
 
-test('a LoadBalancer Service warns while its status is rejected', async (t) => {
+test('a LoadBalancer Service gets a Warning event while its status update is rejected', async (t) => {
   const range = '10.89.1.201-10.89.1.201';
   const harness = await startHarness((deps) => [serviceLoadBalancerController(deps, { range })]);
   const { client, pass, stop } = harness;

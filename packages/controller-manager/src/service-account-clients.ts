@@ -7,7 +7,10 @@ const TOKEN_SECONDS = 3600;
 /** A token is renewed after this fraction of its lifetime. */
 const RENEW_AFTER = 0.8;
 
-/** Undefined for the token controller, which cannot wait for a token and so uses the identity of the process, as upstream does. */
+/**
+ * Returns a controller's service account. The token controller has none: it cannot wait for a token, so it uses the process's own identity,
+ * as in upstream.
+ */
 export function accountOf(controller: string): string | undefined {
   return controller === 'serviceaccount-token-controller'
     ? undefined

@@ -75,7 +75,7 @@ export class Injector implements Interceptor, Injection {
     this.#released.resolve();
   }
 
-  /** A killed leader would keep its lock until that expires. Removing the lock only saves the wait. */
+  /** A killed leader would keep its lock until it expires. Removing the lock has no effect other than skipping that wait. */
   async removeLocks(): Promise<void> {
     const locks = [...this.#locks.values()];
     this.#locks.clear();
@@ -114,7 +114,7 @@ export class Injector implements Interceptor, Injection {
     if (answer.code >= 300) this.hasSeenError ||= this.phase !== 'armed' && !isLock && answer.code !== 404;
     else if (isLock) {
       const key = `${resource} ${namespace} ${name}`;
-      // Any other Lease stays after a crash in Kubernetes too, and the operator has to cope with it.
+      // Other Leases would also survive a crash in a real cluster, so the operator has to cope with them.
       if (
         name !== undefined &&
         !metadata?.ownerReferences?.length &&
@@ -130,7 +130,7 @@ export class Injector implements Interceptor, Injection {
           change.resource === resource &&
           own.namespace === (namespace ?? own.namespace) &&
           own.name === (name ?? own.name);
-        // A deletion and a subresource such as "eviction" do not respond with the new revision.
+        // The response to a deletion, or to a subresource such as "eviction", does not contain the new revision.
         const isCause =
           own.resourceVersion === metadata?.resourceVersion ||
           kind === 'Status' ||

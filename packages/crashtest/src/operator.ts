@@ -13,7 +13,7 @@ const UNKNOWN_START_MS = 2000;
 const KNOWN_START_MS = 100;
 
 export class Operator implements AsyncDisposable {
-  /** The time of its start, or of its last new type of request. */
+  /** When the operator started, or when it last made a new type of request. */
   lastActivityMs = 0;
   readonly #words: readonly string[];
   readonly #startup: Startup | undefined;

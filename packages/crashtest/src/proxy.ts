@@ -24,7 +24,7 @@ export interface Interceptor {
   onRequest(request: ApiRequest): void;
   /** Calls `forward` to send the write. Returns false to drop the response. */
   onWrite(request: ApiRequest, body: Buffer, forward: () => Promise<Answer>): Promise<boolean>;
-  /** Called when a watch starts and before each batch of its events, which wait for the result. */
+  /** Called when a watch starts and before each batch of its events. The events are held until it returns a result. */
   onEvents(request: ApiRequest, isStart: boolean): Promise<Delivery>;
 }
 
@@ -113,7 +113,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     await pipeline(events(request, response), outgoing);
   }
 
-  /** PROXY-2: a watch gets whole events in their order. It never skips one without ending in 410 Gone. */
+  /** PROXY-2: a watch gets complete events in order. If an event is skipped, the watch always ends with 410 Gone. */
   async function* events(request: ApiRequest, response: IncomingMessage): AsyncGenerator<Uint8Array> {
     const isProtobuf = response.headers['content-type']?.includes('protobuf') === true;
     const expired = () =>

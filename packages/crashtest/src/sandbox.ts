@@ -16,8 +16,8 @@ export interface Sandbox {
 const OTHER_CLUSTERS = /^(KUBERNETES_(SERVICE_|PORT|MASTER)|HELM_KUBE|KUBECACHEDIR$)/;
 
 /**
- * Some programs ignore `KUBECONFIG` and read `~/.kube/config`. So each environment has a home that links to everything in the user's,
- * except for `.kube`.
+ * Some programs ignore `KUBECONFIG` and read `~/.kube/config`. So each environment has its own home folder, with links to everything in the
+ * user's home except `.kube`.
  */
 export async function createSandbox(folder: string, env: NodeJS.ProcessEnv): Promise<Sandbox> {
   const kept = Object.fromEntries(Object.entries(env).filter(([name]) => !OTHER_CLUSTERS.test(name)));

@@ -11,7 +11,7 @@ export interface SearchOptions {
   readonly session: Pick<Session, 'trial' | 'hastyMs'>;
   readonly baseline: Baseline;
   readonly faults: readonly Fault[];
-  /** Ends the search. Only the first trial, and one that is being repeated, are finished. */
+  /** Ends the search. Only the first trial and a trial that is being repeated still run to completion. */
   readonly budget: AbortSignal;
   readonly signal: AbortSignal;
   onTrial(result: TrialResult): void;

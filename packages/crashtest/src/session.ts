@@ -171,7 +171,7 @@ export class Session implements Disposable {
     return runTrial({ ...options, ...this.#connection, ...learned, subject, sandbox, timeoutMs });
   }
 
-  /** Creates the cluster, runs the setup and saves the result. What the setup starts in the background keeps running. */
+  /** Creates the cluster, runs the setup and saves the result. Background processes that the setup starts keep running. */
   async #prepare(): Promise<{ upstream: ClientConfig; observer: Observer }> {
     const { subject, cluster, sandbox, timeoutMs, signal } = this.#options;
     this[Symbol.dispose]();
@@ -190,7 +190,7 @@ export class Session implements Disposable {
       throw new Error(
         `--setup ${setup.end?.text ?? 'did not finish in time (--timeout)'}.${tail('the setup', setup.output)}`,
       );
-    // Controllers finish what the setup has started, so that they do not repeat it after each reset.
+    // Wait for controllers to finish the work that the setup caused, so that they do not repeat it after each reset.
     for (let [count, rounds] = [-1, 0]; count !== observer.changes.length && rounds < 20; rounds++) {
       count = observer.changes.length;
       await realClock.sleep(QUIET_MS, signal);

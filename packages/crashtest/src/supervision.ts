@@ -24,7 +24,7 @@ export interface SupervisionOptions {
   readonly ignores: Ignores;
   readonly pace: Pace;
   readonly startup: Startup | undefined;
-  /** Both are absent in an undisturbed run. */
+  /** `baseline` and `fault` are both absent in an undisturbed run. */
   readonly baseline?: Baseline;
   readonly fault?: Fault;
   readonly signal: AbortSignal;
@@ -168,7 +168,7 @@ export class Supervision implements AsyncDisposable {
     const { operator, injector } = this;
     const { exited } = operator;
     if (exited !== undefined) {
-      // It is normal to exit on an error during startup, and to leave the retry to the kubelet.
+      // It is normal for an operator to exit on an error during startup and rely on the kubelet to restart it.
       const isExcused =
         this.#exitCount++ === 0 && injector.startMs < this.workloadMs[0] && injector.hasSeenError;
       if (!isExcused) this.fail('operator-exited', `The operator ${exited.end?.text}.`, exited);

@@ -13,11 +13,11 @@ import { Supervision, type SupervisionOptions } from './supervision.ts';
 export interface TrialOptions extends SupervisionOptions {
   /** The differences that also appear in a run without a fault, if it waits as long. */
   readonly lateKeys: ReadonlySet<string> | undefined;
-  /** An undisturbed run with fewer writes since the start of the workload waits as if it had symptoms. */
+  /** If an undisturbed run has made fewer writes than this since the workload started, it waits as if it had symptoms. */
   readonly writesMin?: number;
-  /** How long nothing may change before a cluster without symptoms counts as settled. */
+  /** How long a cluster without symptoms must stay unchanged to count as settled. */
   readonly quietMs: number;
-  /** The same for a cluster with symptoms, or with a workload that is still waiting. */
+  /** Like `quietMs`, for a cluster with symptoms or with a workload that is still waiting. */
   patienceMs(seen: {
     readonly hasSeenError: boolean;
     readonly userAgent: string;
@@ -25,7 +25,7 @@ export interface TrialOptions extends SupervisionOptions {
   }): number;
   /** The limit for the operator's start, for the workload, and for the check. */
   readonly timeoutMs: number;
-  /** The limit for the time that the cluster keeps changing after the workload. */
+  /** How long the cluster may keep changing after the workload has finished. */
   readonly settleMsMax: number;
 }
 

@@ -30,7 +30,7 @@ const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane)/;
  */
 export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): Promise<string> {
   const isLinked = libraries === 'linked';
-  // Remove the icon link, because Vite would otherwise not inline that file in the script either.
+  // Remove the icon link. Otherwise Vite would not inline the icon file where the script uses it.
   const handler = (html: string) =>
     html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
   const { output } = (await build({

@@ -89,7 +89,7 @@ export class DnsServer {
       if (query.type !== 'query') return undefined;
       this.#options.onQuestion?.(transport, query.questions?.[0]?.type ?? 'other');
     } catch (error) {
-      log.debug('no DNS message', { err: errorMessage(error) });
+      log.debug('failed to decode DNS query', { err: errorMessage(error) });
       return message.length < HEADER_BYTES ? undefined : formatError(message);
     }
     try {

@@ -88,7 +88,7 @@ export class Upstream {
     }
   }
 
-  /** Sends the unchanged message to one server after the other. */
+  /** Sends the unchanged message to each server in turn. */
   async #forward(
     servers: readonly string[],
     message: Uint8Array,

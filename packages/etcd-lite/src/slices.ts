@@ -1,7 +1,4 @@
-/**
- * Runs a generator that yields where it may be interrupted. Between two slices the event loop does other work. The first slice runs at
- * once, in the caller's turn.
- */
+/** Runs a generator in slices, and lets the event loop do other work wherever it yields. The first slice runs synchronously. */
 export async function inSlices<T>(work: Generator<undefined, T>): Promise<T> {
   for (let slice = work.next(); ; slice = work.next()) {
     if (slice.done === true) return slice.value;

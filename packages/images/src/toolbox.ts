@@ -41,7 +41,7 @@ interface Contents {
  */
 export async function openToolbox(): Promise<Readable> {
   const contents = await findContents();
-  // The archive states the layer's size before its bytes, so the layer is packed twice.
+  // The archive needs the layer's size before its content, so the layer is packed twice.
   let size = 0;
   for await (const chunk of layerOf(contents)) size += (chunk as Buffer).length;
   return packed(async (archive) => {

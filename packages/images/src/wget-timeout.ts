@@ -9,12 +9,12 @@ import { tryRun } from '@kubelab/lab/processes';
 /** The copy of BusyBox that the applets link to. BusyBox requires that its name starts with "busybox". */
 export const APPLETS_PROGRAM = 'busybox-applets';
 
-/** The table of applets is sorted, so each new name sorts where the old one did. */
+/** The table of applets is sorted, so each new name must sort at the same position as the old one. */
 const RENAMED: Readonly<Record<string, string>> = { busybox: 'busybo~', wget: 'wge~' };
 
 /**
- * The files that replace wget by the script `wget.sh`, by their paths in the image. There are none if this BusyBox has the option.
- * Its shell may run applets without searching PATH, so they come from a copy in which wget, and BusyBox itself, are not applets.
+ * The files that replace wget with the script `wget.sh`, keyed by their paths in the image. Empty if this BusyBox supports `-T`. The
+ * BusyBox shell may run applets without searching PATH, so the applets use a copy of BusyBox in which `wget` and `busybox` are renamed.
  */
 export async function wgetFiles(busybox: string, applets: readonly string[]): Promise<Map<string, Buffer>> {
   const help = (await tryRun(['/bin/sh', '-c', '"$0" wget --help 2>&1 || true', busybox])) ?? '';

@@ -68,7 +68,7 @@ async function refuse(
   return refusal !== undefined;
 }
 
-/** The TLS port for clients that use the published port of plain HTTP. */
+/** The TLS port to redirect to: the published one if the client used the published HTTP port. */
 function tlsPortFor(request: Request, publishedPorts: PublishedPorts | undefined): number {
   const isForwarded =
     publishedPorts !== undefined && authorityOf(request).endsWith(`:${publishedPorts.plain}`);

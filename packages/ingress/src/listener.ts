@@ -1,4 +1,4 @@
-/** An open port, with the number by which routes refer to it. */
+/** An open port, and the port number that routes use to refer to it. */
 export interface Listener {
   readonly port: number;
   readonly isTls: boolean;

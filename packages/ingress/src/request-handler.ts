@@ -115,7 +115,7 @@ export class RequestHandler {
     }
   }
 
-  /** The route's mirrors that get a copy of this request: each one gets its share of all requests. */
+  /** The mirrors that get a copy of this request. Each is chosen at random according to its configured share. */
   #mirrorsOf(route: Route, facts: RequestFacts): Mirror[] {
     return (route.http?.mirrors ?? [])
       .filter(({ share }) => this.#options.random.float() < share)

@@ -59,7 +59,9 @@ export class IngressServer {
     await this.#https.listen(this.options.flags['https-port'], this.address);
   }
 
-  /** Frees the HTTP or HTTPS port if the predicate is true for it, and otherwise listens on it again. Throws if a port is in use. */
+  /**
+   * Releases the HTTP or HTTPS port if `isForOthers` returns true for it, and otherwise listens on it again. Throws if a port is in use.
+   */
   async leavePorts(isForOthers: (port: number) => boolean): Promise<void> {
     const { 'http-port': plain, 'https-port': secure } = this.options.flags;
     const fronts = [

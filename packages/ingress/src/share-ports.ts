@@ -8,7 +8,7 @@ const CHECK_MS = 1000;
 
 /**
  * Releases the HTTP or HTTPS port if a `hostNetwork` pod declares it. Pods need not declare their ports, so both ports are released while
- * there is no Ingress or Gateway. Static pods, such as those of the control plane, get only declared ports.
+ * there is no Ingress or Gateway. For static pods, such as those of the control plane, only declared ports are released.
  */
 export function sharePorts(deps: IngressDeps, server: IngressServer, nodeName: string): void {
   const { backends, clock, log, signal } = deps;

@@ -38,7 +38,7 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
   },
 };
 
-/** Removes what a process in another mode has left, because its rules would still apply. A mode whose tool is missing left nothing. */
+/** Removes the rules left by an earlier process in another mode, which would still apply. Modes whose tool is missing are skipped. */
 export async function removeLeftovers(modeName: string, settings: ProxySettings): Promise<void> {
   const others = Object.entries(REMOVALS).filter(([name]) => name !== modeName);
   await Promise.allSettled(others.map(([, remove]) => remove(settings)));

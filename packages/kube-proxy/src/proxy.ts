@@ -52,7 +52,7 @@ export class Proxy {
     const { clock, log, mode, nodeName, family = 'IPv4' } = deps;
     this.family = family;
     this.modeName = mode.name;
-    // The node is only needed for its zone, to which hints of endpoints refer.
+    // The Node is only needed for its zone, which endpoint hints refer to.
     const node = deps.informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
     this.#keeper = new TableKeeper({
       table: family === 'IPv6' ? `${mode.name} (IPv6)` : mode.name,

@@ -34,7 +34,7 @@ export class RuleReports {
       this.#causes.set(service, joinCauses(this.#causes.get(service), causes));
   }
 
-  /** To be called when rules are compiled. Returns the function to call when they are in place. */
+  /** Call this when the rules are compiled. Returns a function to call once they have been applied. */
   begin(mode: string): (before: readonly ServicePort[], after: readonly ServicePort[]) => void {
     const startMs = this.#clock.now();
     const changes = this.#causes;

@@ -21,8 +21,8 @@ const GATHER_MS = 10;
 const RETRY_MS = 1000;
 
 /**
- * Keeps the rules of this node equal to what is compiled from the caches, by applying the difference.
- * PROXY-3: after a failed transaction the whole table is written again, because its state is unknown.
+ * Keeps this node's rules in sync with the rules compiled from the caches, by applying the difference. PROXY-3: after a failed transaction
+ * the whole table is written again, because its state is unknown.
  */
 export class TableKeeper<Rules> {
   readonly #options: TableKeeperOptions<Rules>;
@@ -46,7 +46,7 @@ export class TableKeeper<Rules> {
     this.#schedule(GATHER_MS);
   }
 
-  /** Resolves when the transaction that is under way has ended. No other one follows. */
+  /** Resolves when the current transaction has finished. No further transactions are started. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#syncing;

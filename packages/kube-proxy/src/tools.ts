@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 
-/** Runs a program to its end and returns its output. */
+/** Runs a program to completion and returns its output. */
 export function runTool(
   tool: string,
   args: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * All flags of the kubelet. A search for a flag's name finds this file and the part that uses it. Those for capacity, reservations and
- * thresholds of eviction are read in `node/node-facts.ts`.
+ * All flags of the kubelet. A search for a flag's name finds this file and the part that uses it. The flags for capacity, reservations and
+ * eviction thresholds are read in `node/node-facts.ts`.
  */
 import type { Flags, FlagSpec } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS } from '@kubelab/component-base/default-networks';

@@ -118,7 +118,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     volumes.removeFolders(node).catch((err: unknown) => log.warn('failed to remove volumes', { err }));
     reporter.observe(node);
     for (const part of parts) void part.onNode?.(node);
-    takePodCidr(node).catch((err: unknown) => log.error('pod CIDR not written', { err }));
+    takePodCidr(node).catch((err: unknown) => log.error('failed to store the pod CIDR', { err }));
   }
 
   async function takePodCidr(node: NodeObject): Promise<void> {

@@ -30,7 +30,7 @@ export function kubeletUntil(onShutdown: (listener: () => void) => void): Member
 
 /** How many kubelets in one process may join the cluster concurrently. With hundreds, requests would time out and be retried. */
 const JOINING_MAX = 8;
-/** A kubelet that cannot join, perhaps because it is cut off, lets the next one try after this time. */
+/** If a kubelet cannot join, perhaps because of a network partition, the next one may try after this time. */
 const TURN_MS = 10_000;
 
 /** Like `kubeletUntil`, but for many kubelets in one process, whose startup is staggered. */
@@ -44,7 +44,7 @@ export function kubeletsInTurns(): typeof kubeletUntil {
         signal.throwIfAborted();
         const turn = new Pause();
         await start(context, onShutdown, () => turn.wake());
-        // The component's own clock stops while it is paused.
+        // Use the real clock, because the component's own clock stops while the component is paused.
         await turn.take(realClock, TURN_MS, signal);
       }),
   });

@@ -28,7 +28,7 @@ export async function lowestOomScore(read: Reader = textOrEmpty): Promise<number
   return Math.max(0, Number(await read('/proc/self/oom_score_adj')));
 }
 
-/** Names an id of the pod that does not exist on this node. The kernel only reports "invalid argument" for it. */
+/** Reports a user or group id of the pod that is not mapped on this node. The kernel would only report "invalid argument". */
 export async function unmappedIdProblem(
   { spec }: Pick<PodObject, 'spec'>,
   read: Reader = textOrEmpty,

@@ -83,7 +83,7 @@ export async function adminAccess(lab: DriverLab) {
   return { url: apiUrl(lab), identity: credentialsOf(join(lab.folder.path, 'pki'), 'admin') };
 }
 
-/** Clients are cached, because a starting lab is polled often and loading the keys costs more than a refused connection. */
+/** Clients are cached, because a starting lab is polled often and loading the keys takes longer than a refused connection does. */
 const adminClients = new WeakMap<DriverLab, ApiClient>();
 
 function adminOf(lab: DriverLab): ApiClient {

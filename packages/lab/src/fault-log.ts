@@ -48,7 +48,7 @@ export async function loggedFaults(images: string): Promise<LoggedFault[]> {
   return lines.map((line) => JSON.parse(line) as LoggedFault).sort((a, b) => a.atMs - b.atMs);
 }
 
-/** The revisions that etcd had before and after a reset. A reset bypasses the API servers, so traces know its writes only from this. */
+/** The revisions that etcd had before and after a reset. A reset bypasses the API servers, so this is how traces identify its writes. */
 export interface LoggedReset {
   readonly atMs: number;
   readonly revisions: readonly [after: number, last: number];

@@ -2,9 +2,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/**
- * The folder in which `scripts/package/members.ts` puts the members' bundles. The link `current` points to those of the current sources.
- */
+/** The folder in which `scripts/package/members.ts` puts the members' bundles. The link `current` points to the up-to-date bundles. */
 export const BUNDLES = resolve(import.meta.dirname, '../../../.cache/members');
 
 /**

@@ -12,7 +12,7 @@ export function isOperation(text: string): text is Operation {
   return (OPERATIONS as readonly string[]).includes(text);
 }
 
-/** A member that is stopped on request is recorded first, so that a supervisor which starts in the meantime does not start it again. */
+/** A requested stop is recorded first, so that a supervisor that starts in the meantime does not restart the member. */
 export async function operate(
   lab: OpenLab,
   members: readonly MemberPlan[],

@@ -19,7 +19,7 @@ export class CommandError extends Error {
   }
 }
 
-/** A terminal signals the whole process group, so this is a property of the process. */
+/** A terminal signals the whole process group, so this counter is global to the process. */
 let shieldCount = 0;
 
 /**
@@ -89,7 +89,7 @@ export function outputOf([command = '', ...args]: readonly string[]): Readable {
   const output = new PassThrough();
   child.once('error', (error) => output.destroy(error));
   child.stdout.pipe(output, { end: false });
-  // Messages of `tail` about the file are not part of the log.
+  // Messages that `tail` prints about the file are not part of the log.
   if (command === 'tail') child.stderr.resume();
   else child.stderr.pipe(output, { end: false });
   child.once('close', () => output.end());

@@ -28,8 +28,8 @@ export const COMPONENTS = Object.keys(MAINS);
 
 /**
  * Small heaps, because a lab has two dozen processes on one machine. The young generation is small and memory is returned early, which
- * costs some speed that is not noticeable in a lab. One compiler thread is used instead of four, as in `./kubelab`. With most other flags
- * of V8, Node cannot use the compiled code of its own modules, and each process starts 50 ms later. `images/member.sh` has the same flags.
+ * costs a little speed, but not noticeably in a lab. One compiler thread is used instead of four, as in `./kubelab`. Most other V8 flags
+ * stop Node from using the precompiled code of its own modules, which delays each process by 50 ms. `images/member.sh` has the same flags.
  */
 const NODE_OPTIONS = [
   '--max-semi-space-size=1',

@@ -155,7 +155,7 @@ test('LEARN-4 a script or an asset outside the lesson is rejected, even through 
     assert.throws(() => readLessonFile(lesson, name), /outside the lesson/);
 });
 
-test('a hidden asset is copied if it is listed by name and really is in the folder assets', () => {
+test('a hidden asset is copied only if it is listed by name and resolves to a file in the assets folder', () => {
   const placed = (file: string) => {
     const course = write({
       'course/index.json': { details: { assets: { host01: [{ file }] } } },
@@ -194,7 +194,7 @@ test("consent applies to a lesson's resolved path and one driver, and built-in l
   assert.ok(!lessonFolders().some((folder) => needsConsent(readLesson(folder), 'netns')));
 });
 
-test("the question names the privileged pods and host paths in a lesson's scripts, texts and assets", () => {
+test("the consent prompt lists the privileged pods and host paths in a lesson's scripts, texts and assets", () => {
   const details = {
     intro: { background: 'run', text: 'intro.md', foreground: 'missing.sh' },
     assets: { host01: [{ file: '*' }] },
@@ -220,7 +220,7 @@ test("the question names the privileged pods and host paths in a lesson's script
   assert.match(noticeFor([lesson], 'hollow'), /scripts are not run/);
 });
 
-test("LEARN-5 a lesson's text adds neither control characters nor lines to the question", () => {
+test("LEARN-5 a lesson's text cannot add control characters or lines to the consent prompt", () => {
   const unit = fc.constantFrom(...'\x1b\x07\b\r\n\x9b\u202e\u2028\u200b[2Ja/ '.split(''));
   const notice = (text: string) =>
     riskNotice([{ title: text, folder: text, files: [[text, `hostPath: {path: /${text}}`]] }], 'netns');
@@ -232,7 +232,7 @@ test("LEARN-5 a lesson's text adds neither control characters nor lines to the q
   );
 });
 
-test('a page waits for a background script that ends by waiting for pods, but not for one that may never end', () => {
+test('a page waits for a background script whose last step waits for pods, but not for one that may never exit', () => {
   const ends = (script: string) =>
     endsByItself(readLesson(write({ 'course/index.json': {}, 'course/s': script })), 's');
   assert.ok(endsByItself(readLesson(foldersNamed('volumes')[0] ?? ''), 'setup.sh'));

@@ -164,7 +164,7 @@ export function kubeconfigWithin(text: string, labName: string, server: string):
 /** The process has a session of its own, so that nothing in the lab can open the user's terminal. */
 export function start([command = '', ...args]: readonly string[]): ChildProcessWithoutNullStreams {
   const child = spawn(command, args, { detached: true });
-  // Writing to a program that has exited fails, and its exit code is the better error.
+  // Writing fails if the program has exited. Its exit code explains the failure better than the write error.
   child.stdin.on('error', () => undefined);
   return child;
 }

@@ -8,7 +8,7 @@ import type { Page } from './core/scenario.ts';
 import { type Help, helpIn, isHelp } from './core/step-text.ts';
 import { isFile, isWithin, type Lesson, readLessonFile, readTextFile, ROOT } from './lesson.ts';
 
-/** An installed package has no sources, so this folder has copies of the ones that the built-in lessons link to. */
+/** An installed package has no sources, so this folder has copies of the source files that the built-in lessons link to. */
 export const PACKED_SOURCES = 'dist/lesson-sources';
 
 const IMAGE_BYTES_MAX = 2 << 20;
@@ -24,7 +24,7 @@ const IMAGE_TYPES: Readonly<Record<string, string>> = {
 export interface PageText {
   /** The whole text, as the author wrote it. */
   readonly whole: readonly TextNode[];
-  /** The same without the hint and the solution. */
+  /** The text without the hint and the solution. */
   readonly text: readonly TextNode[];
   /** These are empty if the page has none. */
   readonly hint: readonly TextNode[];

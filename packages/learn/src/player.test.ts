@@ -9,7 +9,7 @@ import { lessonFolders, readLesson } from './lesson.ts';
 import { begin, currentOf } from './player.ts';
 import type { Host } from './stage.ts';
 
-test('a process whose preparation of a lesson has failed can start the lesson again', async () => {
+test('a process can start a lesson again after failing to prepare it', async () => {
   await using home = await mkdtempDisposable(join(tmpdir(), 'kubelab-player-'));
   process.env.KUBELAB_HOME = home.path;
   const lab = { folder: new LabFolder('learn'), plan: testPlan({ driver: 'hollow' }) } as OpenLab;

@@ -106,7 +106,7 @@ export function help(lab: OpenLab, kind: Help): readonly TextNode[] {
   return text;
 }
 
-/** Moves to the next page, or from the last page to the next lesson. Returns the failed check or 'end' if it cannot. */
+/** Moves to the next page, or from the last page to the next lesson. If it cannot move on, it returns the failed check or 'end'. */
 export async function next(
   lab: OpenLab,
   host: Host,
@@ -134,7 +134,7 @@ async function showPage(lab: OpenLab, lesson: Lesson, place: Place, host: Host):
   writePlace(lab.folder, { ...fresh, preparingPid: undefined, shownMs: realClock.now() });
 }
 
-/** The tutor keeps running after a preparation has failed, so the mark must not outlive the attempt. */
+/** The tutor keeps running after a failed preparation, so its PID has to be cleared when the attempt ends. */
 function markPreparing({ folder }: OpenLab, place: Place): Disposable {
   writePlace(folder, { ...place, preparingPid: process.pid });
   return {

@@ -42,7 +42,7 @@ export function changeProgress(change: (progress: Progress) => Progress): void {
   writeJson(progressFile(), change(readProgress()));
 }
 
-/** The drivers with which the user has agreed to run each third-party lesson, by the real path of its folder. */
+/** Maps the real path of each third-party lesson's folder to the drivers with which the user has agreed to run it. */
 export function readTrusted(): Readonly<Record<string, readonly string[]>> {
   const { folders } = (readJson(trustFile(), 1) ?? { folders: {} }) as { readonly folders?: unknown };
   if (typeof folders !== 'object' || folders === null || !Object.values(folders).every(Array.isArray))

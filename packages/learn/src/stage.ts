@@ -131,7 +131,7 @@ export async function* failuresOf(
   yield* failures;
   if (!isBackgroundFirst) yield* await Promise.race([background, after(backgroundMs, [])]);
   else if (failures.length === 0) yield* await foreground;
-  // A foreground script often waits for a file that the background script makes with its last line.
+  // A foreground script often waits for a file that the background script creates in its last line.
   else yield* await Promise.race([foreground, after(afterFailureMs, [givenUp])]);
 }
 

@@ -1,4 +1,4 @@
-/** Decides which lessons need the user's consent, and collects their files for the question. */
+/** Decides which lessons need the user's consent, and collects their files for the consent prompt. */
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { attempt } from '@kubelab/component-base';

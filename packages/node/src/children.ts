@@ -80,8 +80,8 @@ export function kubeletCommand(
     words['pod-manifest-path'] = `${flags['data-dir']}${MANIFESTS}`;
     words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
   } else {
-    // The disk belongs to the host, so disk pressure must not evict the lab's pods or remove its images.
-    // Without the memory controller, the node's usage cannot be told from that of the machine.
+    // The disk belongs to the host, so disk pressure must not evict the lab's pods or remove its images. Without the memory controller, the
+    // node's usage cannot be distinguished from that of the machine.
     words['eviction-hard'] = `memory.available<${missingControllers.includes('memory') ? '0' : '100Mi'}`;
     words['eviction-pressure-transition-period'] = '30s';
     words['image-gc-high-threshold'] = 100;
@@ -92,7 +92,7 @@ export function kubeletCommand(
   if (images !== undefined) {
     words['images-endpoint'] = images;
     words['images-ca-file'] = `${pki}/ca.crt`;
-    // A node that joined has this certificate once it was issued.
+    // A node that joined with a bootstrap token has this certificate once the cluster has issued it.
     const issued = `${flags['data-dir']}/kubelet/pki/kubelet-client-current.pem`;
     words['images-client-cert'] = bootstrap === undefined ? `${pki}/kubelet-client.crt` : issued;
     words['images-client-key'] = bootstrap === undefined ? `${pki}/kubelet-client.key` : issued;
@@ -122,7 +122,7 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'conntrack-tcp-timeout-close-wait': '1h',
     ...Object.fromEntries(KUBE_PROXY_OPTIONS.map(({ flag }) => [flag, flags[flag] || undefined])),
   });
-  // The last value of a flag counts.
+  // If a flag is repeated, the last value wins.
   proxy.push(...flags['kube-proxy-arg'].map((text) => `--kube-proxy-arg=${text}`));
   const serving = {
     'node-name': flags.name,

@@ -22,7 +22,9 @@ const quoted = (value: string) => JSON.stringify(value);
 
 type Snapshotter = 'overlayfs' | 'native';
 
-/** Tries an overlay in the node's data folder. If that folder is itself on an overlay, containerd has to copy images instead. */
+/**
+ * Tests whether overlayfs works in the node's data folder. If that folder is itself on overlayfs, containerd has to copy images instead.
+ */
 export async function chooseSnapshotter(data: string): Promise<Snapshotter> {
   const script = `cd "$0" && mkdir -p lower upper work merged &&
     mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay merged && mkdir -p merged/written`;
@@ -138,7 +140,10 @@ export function registryHosts(settings: EngineSettings): Map<string, string> {
   return files;
 }
 
-/** Guaranteed pods get a negative OOM score, which needs CAP_SYS_RESOURCE on the host. Tries one on this process, and restores its own. */
+/**
+ * Guaranteed pods get a negative OOM score, which needs CAP_SYS_RESOURCE on the host. This tries to set such a score on the current
+ * process, and then restores the original one.
+ */
 async function canLowerOomScore(): Promise<boolean> {
   const file = '/proc/self/oom_score_adj';
   try {

@@ -22,7 +22,7 @@ export function limitFiles(capacity: string, isUnified: boolean): [file: string,
   return files;
 }
 
-/** Limits a node in a cgroup of this machine to the size that it declares. For a container its engine sets the limits. */
+/** Limits a node that runs in a cgroup of this machine to its declared size. If the node is a container, the engine sets the limits. */
 export async function enforceLimits(
   cgroup: string,
   capacity: string,

@@ -24,7 +24,7 @@ const SYSCTLS = [
 
 const PLUGIN_DIR = '/var/lib/kubelet';
 const LEGACY_TOOLS = '/run/kubelab/legacy-iptables';
-/** Files that a killed engine left behind, with which it would refuse to start. */
+/** Files that a killed engine leaves behind, and that would prevent it from starting. */
 const STALE_FILES = [
   '/run/docker',
   '/run/docker.pid',
@@ -34,7 +34,7 @@ const STALE_FILES = [
   LEGACY_TOOLS,
 ];
 
-/** Prepares a node's environment for its engine. Every step can be repeated. Returns what its cgroups allow. */
+/** Prepares a node's environment for its engine. Every step is idempotent. Returns what the node's cgroups support. */
 export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCgroups> {
   await mkdir(join(flags['data-dir'], 'docker'), { recursive: true });
   await mkdir(join(flags['data-dir'], 'kubelet'), { recursive: true });
@@ -57,8 +57,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
     log.debug('could not enable mount propagation', { err: errorMessage(error) });
   });
-  // With a cgroup of its own below the machine's, the node does not need to delegate controllers, and the root cgroup belongs to the
-  // machine.
+  // A node with its own cgroup below the machine's does not need to delegate controllers. The root cgroup then belongs to the machine.
   if (cgroup === undefined) await delegateUnified(log);
   const missing = missingControllers(
     cgroup ?? (existsSync(join(CGROUPS, 'cgroup.controllers')) ? 'init' : '/'),
@@ -74,7 +73,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
     });
   }
   await chooseIptables();
-  // Only the root of cgroup v2 has this file. A node that cannot create cgroups gets a read-only one from its init script.
+  // Only the root of cgroup v2 has this file. If the node cannot create cgroups, its init script provides a read-only version.
   const isWritable = await access(join(CGROUPS, 'cgroup.procs'), constants.W_OK).then(
     () => true,
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
@@ -82,7 +81,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   return { isWritable, missing };
 }
 
-/** On a kernel without nftables, the node's processes find the legacy variants of the iptables programs first. */
+/** On a kernel without nftables, makes the node's processes use the legacy variants of the iptables programs. */
 async function chooseIptables(): Promise<void> {
   if ((await findNatTool('iptables')) !== 'iptables-legacy') return;
   await mkdir(LEGACY_TOOLS, { recursive: true });
@@ -100,7 +99,7 @@ const WAITING_MOUNTS = '/run/kubelab/mounts';
 
 /** Moves the staged mounts to their targets. A failure stops the node, because pods would otherwise write to the node's own files. */
 export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
-  // A mount inside another one comes after it.
+  // Nested mounts come after their parents.
   const inOrder = [...mounts.entries()].toSorted(
     ([, a], [, b]) => a.containerPath.length - b.containerPath.length,
   );

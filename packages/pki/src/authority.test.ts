@@ -100,7 +100,7 @@ test('a signed certificate has exactly the subject that the approver saw', async
   }
 });
 
-test('a group in a string type that the library cannot read is neither approved nor signed', async () => {
+test('a request whose group uses an unsupported string type is neither approved nor signed', async () => {
   const numericString = `#120e${Buffer.from('system:masters').toString('hex')}`;
   const request = await requestOf([{ O: [numericString] }, { CN: ['a'] }]);
   assert.throws(() => certificateRequestOf(request), /unsupported string type/);

@@ -157,7 +157,7 @@ function nameOf(commonName: string, organizations: readonly string[]): Buffer {
   );
 }
 
-/** Node does not expose a subject in DER. The name of our own CAs is simply encoded again; other CAs need the X.509 library. */
+/** Node does not expose a certificate's subject in DER. For kubelab's own CAs the name is re-encoded; other CAs need the X.509 library. */
 const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party> => {
   const { subject, publicKey, raw } = new X509Certificate(cert);
   const party = {

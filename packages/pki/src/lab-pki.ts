@@ -50,7 +50,7 @@ export interface PkiMember {
   readonly isUpstream?: boolean | undefined;
 }
 
-/** When the earliest of a lab's certificates expire. The times are infinite if there are no certificates. */
+/** The earliest expiry times of a lab's certificates. They are infinite if there are no certificates. */
 export interface PkiExpiry {
   readonly leavesMs: number;
   readonly authoritiesMs: number;

@@ -27,7 +27,7 @@ function handleAnswer(core: Core, message: PreVoteResponseMessage | VoteResponse
   // first.
   if (core.log.hasUnappliedConf()) return core.becomeFollower(core.term, undefined);
   if (message.type === 'pre-vote-response') {
-    // A pre-vote response counts neither in the real election nor in a later pre-vote.
+    // A pre-vote response does not count in the real election or in a later pre-vote.
     const isOurs = core.role === 'pre-candidate' && (!message.granted || message.term === core.term + 1);
     if (isOurs) recordVote(core, message.from, message.granted);
   } else if (core.role === 'candidate') {

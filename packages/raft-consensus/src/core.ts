@@ -55,8 +55,8 @@ export class Core {
     this.config = config;
     this.#random = random;
     this.log = new RaftLog(initial);
-    // A torn write may have left entries of a term without the term itself. This member has not voted in that term,
-    // or the vote would have been stored with it.
+    // A torn write may have stored entries of a new term but not the term itself. This member has not voted in that term, because a vote is
+    // always stored together with its term.
     const { term, vote } = initial.hardState;
     this.term = Math.max(term, this.log.lastTerm);
     this.vote = this.term === term ? vote : undefined;

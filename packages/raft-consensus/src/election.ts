@@ -108,7 +108,7 @@ function answerVote(
   core.send({ type, from: core.id, to, term, granted, commit, commitTerm: core.log.termAt(commit) ?? 0 });
 }
 
-/** An entry that a voter knows to be committed is committed here too, if it is in this log. This holds in any term. */
+/** If this log contains an entry that a voter knows to be committed, that entry is committed here too, regardless of the term. */
 export function learnCommit(
   core: Core,
   { commit, commitTerm }: VoteResponseMessage | PreVoteResponseMessage,

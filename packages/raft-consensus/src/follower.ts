@@ -76,7 +76,7 @@ function reject(core: Core, message: AppendMessage): void {
 }
 
 function handleHeartbeat(core: Core, message: HeartbeatMessage): void {
-  // The leader never sends a commit index beyond what it knows to match here (RAFT-5 checks this).
+  // The leader never sends a commit index beyond the point up to which this log is known to match (RAFT-5 checks this).
   core.log.commitTo(message.commit);
   const { id: from, term } = core;
   core.send({ type: 'heartbeat-response', from, to: message.from, term, round: message.round });
@@ -90,12 +90,12 @@ function handleCommit(core: Core, message: CommitMessage): void {
 function handleSnapshot(core: Core, message: SnapshotMessage): void {
   const { log } = core;
   const { index, term, conf } = message.snapshot.metadata;
-  // A snapshot whose configuration lacks this member is not meant for it. The exception is a member that is just
-  // joining: its own configuration lacks it too, and the state it gets may be from before it was added.
+  // A snapshot is not meant for this member if its configuration does not include the member. The exception is a member that is just
+  // joining: it is not in its own configuration either, and the snapshot may be from before it was added.
   const isOurs = membersOf(conf).includes(core.id) || !membersOf(core.conf).includes(core.id);
   if (index <= log.commit || !isOurs) return acknowledge(core, message, log.commit);
   if (log.matches(index, term)) {
-    // Nothing has to be restored: the log is complete, and this member only did not know that it is committed.
+    // Nothing has to be restored: the log already has these entries, and this member just did not know that they were committed.
     log.commitTo(index);
     return acknowledge(core, message, log.commit);
   }

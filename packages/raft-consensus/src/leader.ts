@@ -166,8 +166,7 @@ export function commitByQuorum(core: Core): void {
 function handleAppendResponse(core: Core, message: AppendResponseMessage, progress: Progress): void {
   const leading = core.leadership();
   if (message.reject) {
-    // Entries of this log at and below the hint whose term is greater than the follower's cannot match either, so
-    // they are skipped.
+    // Skip this log's entries at or below the hint whose term is greater than the follower's, because they cannot match either.
     const hint =
       message.hintTerm > 0
         ? core.log.lastAtOrBelowTerm(message.hintIndex, message.hintTerm).index
@@ -200,7 +199,7 @@ function handleHeartbeatResponse(core: Core, message: HeartbeatResponseMessage, 
   answerConfirmedReads(core, leading);
 }
 
-/** Runs before a Ready is built: starts a round for the pending reads, and sends members whatever they are due. */
+/** Runs before a Ready is built: starts a round for the pending reads, and sends members any messages that are due. */
 export function flush(core: Core): void {
   const { leading } = core;
   if (leading === undefined) return;

@@ -22,7 +22,7 @@ export class RaftLog {
   applying: number;
   offered: number;
   stable: number;
-  /** A restored snapshot that no Ready has carried yet. */
+  /** A restored snapshot that has not been returned in a Ready yet. */
   pendingSnapshot: Snapshot | undefined = undefined;
 
   #entries: Entry[];

@@ -148,8 +148,8 @@ export type MessageType = Message['type'];
 
 /**
  * Whether a message must wait until the state that it reports is on disk (RAFT-8). `Ready` keeps the two kinds apart. Vote requests wait
- * too, beyond what the paper asks: a candidate that crashed before its term and log were durable would ask for the same term again, with a
- * shorter log, and collect the votes given to the longer one.
+ * too, although the paper does not require it: a candidate that crashed before its term and log were durable would ask for the same term
+ * again, with a shorter log, and collect the votes given to the longer one.
  */
 export function mustWaitForWrite(message: Message): boolean {
   switch (message.type) {

@@ -156,8 +156,8 @@ export class Raft {
     if (progress?.state !== 'snapshot') return;
     if (!ok) progress.pendingSnapshot = 0;
     progress.becomeProbe();
-    // If it was delivered, replication continues with the member's acknowledgement. If not, there is no second try
-    // before the member sends a message.
+    // If the snapshot was delivered, replication resumes when the member acknowledges it. Otherwise, it is not sent again until the member
+    // sends a message.
     progress.pause();
   }
 

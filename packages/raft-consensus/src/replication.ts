@@ -83,7 +83,7 @@ function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
 
 /**
  * A heartbeat's commit index only covers entries that the member is known to have. Heartbeats also carry the current read round, which
- * repeats any lost one.
+ * makes up for any lost round.
  */
 export function broadcastHeartbeat(core: Core, leading: Leadership): void {
   for (const [to, progress] of leading.progress) sendHeartbeat(core, leading, to, progress);

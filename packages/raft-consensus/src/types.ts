@@ -66,7 +66,7 @@ export interface Snapshot {
   readonly data?: Uint8Array | undefined;
 }
 
-/** The read asked with `context` may be served from local state once `applied >= index`. */
+/** The read that was requested with `context` may be served from local state once `applied >= index`. */
 export interface ReadState {
   readonly index: number;
   readonly context: ReadContext;

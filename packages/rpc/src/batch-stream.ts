@@ -58,7 +58,7 @@ export class BatchStream {
     this.isOpen = false;
     this.#isClosed = true;
     if (this.#waiting.size > 0) return;
-    // grpc-js leaves the stream of a call open if it is cancelled in the turn in which it started.
+    // grpc-js leaves a call's stream open if the call is cancelled in the same event loop iteration in which it started.
     setImmediate(() => this.#stream.cancel());
   }
 

@@ -177,7 +177,7 @@ function deadlineOf({ timeoutMs }: UnaryOptions): CallOptions {
   return timeoutMs === undefined ? {} : { deadline: realClock.now() + Math.ceil(timeoutMs) };
 }
 
-/** Cancels twice, because grpc-js leaves the stream of a call open if it is cancelled in the turn in which it started. */
+/** Cancels twice, because grpc-js leaves a call's stream open if the call is cancelled in the event loop iteration in which it started. */
 function cancelCall(call: { cancel(): void }): void {
   call.cancel();
   setImmediate(() => call.cancel());

@@ -4,7 +4,7 @@ import { type ChannelOptions, grpcJsClient } from './grpc-js-client.ts';
 import { REFUSED, RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
 
 const CONNECT_TIMEOUT_MS = 20_000;
-/** The maximum time that calls wait for a server that was unreachable on the last attempt. The attempt continues without them. */
+/** The maximum time that calls wait for a server that was unreachable on the last attempt. The connection attempt continues afterwards. */
 const RETRY_WAIT_MS = 250;
 
 const CLOSED = 'Channel closed before call started';
@@ -50,7 +50,8 @@ export class Connection {
     if (this.#hasConnected) return;
     this.#waiting.add(call);
     if (this.failure === undefined) return;
-    // If a call is cancelled in the turn in which it started, grpc-js reports it as cancelled, but still sends it once it has connected.
+    // If a call is cancelled in the same event loop iteration in which it started, grpc-js reports it as cancelled, but still sends it once
+    // it has connected.
     setImmediate(() => {
       if (this.failure !== undefined) this.#rejectWaiting(this.failure);
     });
@@ -93,7 +94,7 @@ export class Connection {
       this.#waiting.clear();
     } else if (this.#hasConnected || state === connectivityState.TRANSIENT_FAILURE) {
       this.isOver = true;
-      // grpc-js first fails the waiting calls, with the reason.
+      // Let grpc-js fail the waiting calls first, so that they get its error message.
       this.#waiting.clear();
       setImmediate(() => this.close('the attempt failed'));
       return;

@@ -35,7 +35,7 @@ export interface ServerStream<Req, Res> extends CallInfo, AsyncIterable<Req> {
   write(response: Res): boolean;
   /** Resolves when there is room again, or when the client has disconnected. Never rejects. */
   drained(): Promise<void>;
-  /** True if the client has disconnected or has its whole answer. */
+  /** True if the client has disconnected or has received the complete response. */
   readonly isOver: boolean;
 }
 
@@ -46,7 +46,7 @@ export type ServerStreamHandler<Req, Res> = (
   request: Req,
   stream: ServerStream<unknown, Res>,
 ) => Promise<void>;
-/** Also for client streams, which write their one response. */
+/** Also used for client-streaming RPCs, whose handlers write a single response. */
 export type BidiHandler<Req, Res> = (stream: ServerStream<Req, Res>) => Promise<void>;
 
 /** One handler for each RPC of a service, by the RPC's name. RPCs without one answer UNIMPLEMENTED. */

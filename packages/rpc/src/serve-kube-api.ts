@@ -52,7 +52,7 @@ async function serveCalls(stream: CallsStream, handlers: KubeApiHandlers): Promi
       continue;
     }
     if (running.has(id)) throw new RpcError(StatusCode.INVALID_ARGUMENT, `call ${id} is already in progress`);
-    // A client that does not read its responses gets no further ones.
+    // Apply backpressure: send no further responses until the client has read the earlier ones.
     await stream.drained();
     if (stream.isOver) return;
     const gone = new AbortController();

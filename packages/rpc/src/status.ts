@@ -40,7 +40,7 @@ export class RpcError extends Error {
 /** The failure of a call that no server has received, and that is therefore always safe to retry. */
 export class UnsentError extends RpcError {}
 
-/** How grpc-js reports a call that came too late for a connection that the server is closing. */
+/** The error text of grpc-js for a call that arrived while the server was closing the connection. */
 export const REFUSED = 'Stream refused by server';
 
 /** `isRpcError(err, 'UNAVAILABLE', 'CANCELLED')`; without names, any `RpcError`. */

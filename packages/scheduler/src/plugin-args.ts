@@ -18,7 +18,7 @@ import {
 } from './scores/node-resources-fit.ts';
 import { podTopologySpreadScoreWith } from './scores/pod-topology-spread.ts';
 
-/** The plugins that `pluginConfig` replaces by ones with other settings. */
+/** The plugins built from one `pluginConfig` entry. They replace the default plugins of the same name. */
 export interface ConfiguredPlugin {
   readonly filter?: FilterPlugin;
   readonly score?: ScorePlugin;

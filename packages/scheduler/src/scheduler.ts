@@ -131,7 +131,7 @@ export class Scheduler {
     };
     const parts = PARTS.map((part) => part.start(deps, happened, options));
     this.#objects = parts.reduce((all, { objects }) => ({ ...all, ...objects }), clusterObjects(informers));
-    // Parts come first, because devices must be reserved before anything is awaited.
+    // Optional parts come first, because devices must be reserved before anything is awaited.
     this.#preBinds = [
       ...parts.flatMap(({ preBind }) => preBind ?? []),
       volumePreBind(client, this.#objects, clock),
@@ -260,7 +260,7 @@ export class Scheduler {
       for (const { info } of others) this.#queue.add(info.pod);
       return false;
     }
-    // No pod is preempted for only a part of a group.
+    // Disable preemption, so that no pod is evicted to make room for only part of a group.
     const alone = { ...profile, canPreempt: false };
     const nodeCount = this.#cache.nodes().length;
     const wait = (queued: QueuedPod, why: string) =>

@@ -62,7 +62,7 @@ async function forward(data: SpdyStream, error: SpdyStream, port: string, dial: 
   try {
     target = await dial(parsePorts([port])[0] ?? 0);
   } catch (reason) {
-    // The order matters, because a client that sees the connection end looks for the reason at once.
+    // The order matters, because a client reads the error stream as soon as it sees the connection end.
     error.end(errorMessage(reason), () => data.end());
     data.resume();
     return;

@@ -5,7 +5,7 @@ import type { RemoteCommandOptions, RemoteCommandSession, RemoteCommandStatus } 
 import type { SpdyConnection, SpdyStream } from './spdy/connection.ts';
 
 /**
- * With `v4` a session ends with a Status, with earlier ones with plain text. `channel.k8s.io` stands for clients that do not name a
+ * With `v4`, a session ends with a Status; earlier versions use plain text. `channel.k8s.io` is used for clients that do not name a
  * protocol.
  */
 export const SPDY_COMMAND_PROTOCOLS = [

@@ -64,7 +64,7 @@ export async function connectMachines({ folder, clock, log }: KeptMembers): Prom
   return keepLinks({ api, server, clock, log }, (links) => applyLinks(plan, links));
 }
 
-/** Keeps the host's routes to pods and Services on a running node. */
+/** Keeps the host's routes to pods and Services pointing at a running node. */
 export async function keepRoutes({ folder, manager, clock, log }: KeptMembers): Promise<StopTask> {
   const isUp = ({ name }: MemberPlan) =>
     !existsSync(folder.cutFile(name)) &&
@@ -72,7 +72,7 @@ export async function keepRoutes({ folder, manager, clock, log }: KeptMembers): 
   return keepHostRoutes({ clock, log }, async () => (await folder.read())?.plan, isUp);
 }
 
-/** The URL of the lab's API. A folder that only holds a node of another lab has none. */
+/** The URL of the lab's API. Undefined if the folder only holds a node that joined another lab. */
 function apiOf(plan: LabPlan | undefined): string | undefined {
   const balancer = plan && membersOf(plan, 'lb')[0];
   return plan && balancer && `https://${fromHost(plan, balancer, 'rest')}`;

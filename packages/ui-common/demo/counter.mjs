@@ -1,4 +1,4 @@
-// The counter: each request adds one to the number in a file of the claim.
+// The counter. Each request increments a number that is stored in a file on the persistent volume.
 import { constants, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';
@@ -8,7 +8,7 @@ const me = { pod: hostname(), node: process.env.NODE_NAME };
 
 function countOne() {
   const count = (existsSync(FILE) ? Number(readFileSync(FILE, 'utf8')) : 0) + 1;
-  // The file is overwritten but never emptied, so that a node may die at any moment.
+  // The file is overwritten but never truncated, so the count survives even if the node dies during a write.
   writeFileSync(FILE, `${count}\n`, { flag: constants.O_WRONLY | constants.O_CREAT, flush: true });
   return count;
 }
@@ -17,5 +17,5 @@ createServer((request, response) => {
   response.end(request.url === '/ready' ? 'ready\n' : JSON.stringify({ ...me, count: countOne() }));
 }).listen(8080, () => console.log(`${me.pod} counts on ${me.node}`));
 
-// A container's first process only ends on SIGTERM if it says so.
+// PID 1 in a container ignores SIGTERM unless it installs a handler.
 process.on('SIGTERM', () => process.exit(0));

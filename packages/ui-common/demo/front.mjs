@@ -1,4 +1,4 @@
-// The front: it serves the page, and answers /visit with its own name and what the counter says.
+// The frontend. It serves the web page, and responds to /visit with its own name and the counter's response.
 import { readFileSync } from 'node:fs';
 import { createServer, get } from 'node:http';
 import { hostname } from 'node:os';
@@ -8,7 +8,7 @@ const COUNTER_TIMEOUT_MS = 1000;
 const me = { pod: hostname(), node: process.env.NODE_NAME };
 const page = readFileSync('/app/index.html', 'utf8').replace('$POD', me.pod).replace('$NODE', me.node);
 
-// Without the counter the front still answers, and says that it is missing.
+// If the counter is unavailable, the frontend still responds and reports that.
 function askCounter() {
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(COUNTER_TIMEOUT_MS);
@@ -28,5 +28,5 @@ createServer((request, response) => {
   });
 }).listen(8080, () => console.log(`${me.pod} serves on ${me.node}`));
 
-// A container's first process only ends on SIGTERM if it says so.
+// PID 1 in a container ignores SIGTERM unless it installs a handler.
 process.on('SIGTERM', () => process.exit(0));

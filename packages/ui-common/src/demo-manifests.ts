@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import type { DemoObject } from './core/demo.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../demo');
-/** These files become the entries of the ConfigMap with which `demo.yaml` ends. */
+/** These files become the entries of the ConfigMap at the end of `demo.yaml`. */
 const PROGRAM = ['front.mjs', 'counter.mjs', 'index.html'];
 
 /** The demo's manifests with their comments, as `kubectl apply` takes them. */
@@ -14,7 +14,9 @@ export async function demoText(): Promise<string> {
   return [await read('demo.yaml'), ...entries].join('');
 }
 
-/** The demo's objects in the order in which they are applied: the Deployments come last, so that their pods find all they need. */
+/**
+ * The demo's objects in the order in which they are applied. The Deployments come last, so that everything their pods need already exists.
+ */
 export async function demoObjects(): Promise<DemoObject[]> {
   const { parseAllDocuments } = await import('yaml');
   const objects = parseAllDocuments(await demoText()).map((document) => document.toJS() as DemoObject);

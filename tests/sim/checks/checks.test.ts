@@ -93,7 +93,7 @@ describe('the history checks', () => {
     });
   }
 
-  test('the search uses a prefix of a long history that no answered operation extends beyond', () => {
+  test('the search uses a prefix of a long history that does not cut through a completed operation', () => {
     const step = (start: number, end: number, isOptional = false): Step => ({
       start,
       end,

@@ -34,7 +34,7 @@ function history(...later: (readonly string[])[]): Revisions {
   return revisions;
 }
 
-describe('explaining a value that was written again', () => {
+describe('attributing a rewritten value to a transaction', () => {
   const cases: [string, Operation[], Revisions, boolean][] = [
     ['by an answered transaction', [again(['k'], 3)], history(['k']), true],
     ['by a transaction that was answered with another revision', [again(['k'], 4)], history(['k']), false],

@@ -146,7 +146,7 @@ export function fromFieldsV1(json: unknown): FieldSet {
   return set;
 }
 
-/** Whether any path of `set` is among the fields in FieldsV1 format. */
+/** Whether `json`, a field set in FieldsV1 format, contains any path of `set`. */
 export function overlaps(json: unknown, set: FieldSet): boolean {
   if (typeof json !== 'object' || json === null) return false;
   for (const [element, child] of set.children) {
@@ -156,7 +156,7 @@ export function overlaps(json: unknown, set: FieldSet): boolean {
   return false;
 }
 
-/** Whether all paths of `set` are among the fields in FieldsV1 format. */
+/** Whether `json`, a field set in FieldsV1 format, contains all paths of `set`. */
 export function holds(json: unknown, set: FieldSet): boolean {
   if (typeof json !== 'object' || json === null) return isEmpty(set);
   for (const [element, child] of set.children) {

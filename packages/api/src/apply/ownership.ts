@@ -90,7 +90,7 @@ function addWhole(place: Place, value: unknown, set: FieldSet, isPresent: boolea
     addWhole(part.place, part.value, childOf(set, element), isPresent && part.isAlwaysPresent);
 }
 
-/** A map key or list element is owned in its own right. For a declared field, only its contents are owned. */
+/** A map key or list element is itself owned. For a declared field, only its contents are owned. */
 function addPart(element: string, part: Part, set: FieldSet): void {
   const child = childOf(set, element);
   addFields(part.place, part.value, child);

@@ -43,7 +43,7 @@ export function isReservedFor(volume: AnyVolume, claim: AnyClaim): boolean {
   );
 }
 
-/** The reason why a volume is not suitable for a claim that names it; undefined if it is. */
+/** Returns why the volume that a claim asks for by name is unsuitable, or undefined if it is suitable. */
 export function volumeMismatch(volume: AnyVolume, claim: AnyClaim): string | undefined {
   if (storageCapacity(volume) < storageRequest(claim)) return 'requested PV is too small';
   if ((volume.spec?.storageClassName ?? '') !== (claim.spec?.storageClassName ?? ''))

@@ -13,7 +13,7 @@ export interface Descriptions {
   ofField(id: string, field: string): string | undefined;
 }
 
-/** A kind with the three fields that every object has. */
+/** The kind from which the descriptions of `apiVersion`, `kind` and `metadata` are taken. */
 const ANY_OBJECT = 'io.k8s.api.scheduling.v1.PriorityClass';
 const OBJECT_FIELDS: readonly string[] = ['apiVersion', 'kind', 'metadata'];
 

@@ -174,7 +174,7 @@ function pathItem(place: Place, actions: readonly Action[]): Json {
 
 function operation(place: Place, action: Action): Json {
   const { resource, subresource, schema } = place;
-  // The scale of a custom resource is described as a part of its kind.
+  // A custom resource's `scale` subresource is listed under the custom resource's own group, version and kind.
   const { group, version, kind } = isCustom(resource) ? resource : (subresource ?? resource);
   const isConnection = subresource !== undefined && schema === undefined;
   const rest = isConnection ? connection() : exchange(place, action);
@@ -222,7 +222,7 @@ function exchange(place: Place, { action, query, codes = {} }: Action): Json {
 
 function bodyOf(action: string, schema: string | undefined, resource: ServedResource): Json | undefined {
   if (action === 'patch') {
-    // kubectl sends strategic patches to all endpoints that list them here.
+    // kubectl sends strategic merge patches to any endpoint that lists this type, so list it only where it is supported.
     const types = PATCH_TYPES.filter(
       (type) => rulesOf(resource).hasMergeKeys !== false || !type.includes('strategic'),
     );

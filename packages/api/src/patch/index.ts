@@ -85,7 +85,7 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
   if (typeof kind === 'string' && kind !== '' && kind !== resource.kind)
     throw invalidPatch(text, `converting (${kind}) to (${resource.kind}): unknown conversion`);
   if (typeof apiVersion !== 'string' || apiVersion === '' || apiVersion === resource.apiVersion) return;
-  // The kind may also be served in that version. The other versions of a custom resource are not known here.
+  // The patched apiVersion is acceptable if it also serves this kind. A custom resource's other versions are not known here.
   const isKnown =
     parseGroupVersion(apiVersion).group === resource.group &&
     (rulesOf(resource).isCustom === true || kindFor(apiVersion, resource.kind) !== undefined);

@@ -70,8 +70,8 @@ function applyElementDirectives(
 }
 
 /**
- * Sorts the elements that the patch's order names by that order, sorts the others by the server's order, and interleaves the two. An
- * element that only exists on the server stays before the elements that followed it.
+ * Sorts the elements named in `order` by that order and the others by `serverOrder`, then interleaves the two. An element that only exists
+ * on the server stays before the elements that followed it.
  */
 export function orderBy(
   merged: readonly unknown[],

@@ -109,7 +109,7 @@ export function hasDefinition(name: string): boolean {
   return table.has(name) || custom.has(name);
 }
 
-/** Made once for the process, from the constant table. */
+/** Built once per process from the constant schema table. */
 let byType: ReadonlyMap<string, string> | undefined;
 
 /** The name of the definition of a built-in kind. */

@@ -93,7 +93,7 @@ function setOrDelete<T extends object, K extends keyof T>(target: T, key: K, val
   else target[key] = value;
 }
 
-/** Sets the time of taints that have none. `prepareForCreate` does it for a new object; an update needs the server's clock. */
+/** Sets `timeAdded` on taints that lack it. `prepareForCreate` does this for new objects. Updates pass in the server's current time. */
 export function stampTaints(
   rt: NamedResource & WithRules,
   object: KubeObject,

@@ -33,7 +33,7 @@ export function certificateRequestOfDer(der: Buffer): ParsedCertificateRequest {
     const { certificationRequestInfo, certificationRequestInfoRaw } = request['asn'];
     return {
       parts: { subjectName: request.subjectName, publicKey: request.publicKey },
-      // Go accepts a request without the list of attributes, and the library does not expect that.
+      // Go accepts a request without a list of attributes, but the library expects one.
       extensions: certificationRequestInfo.attributes === undefined ? [] : request.extensions,
       scheme: schemeOf(request),
       signed: Buffer.from(must(certificationRequestInfoRaw, 'the signed bytes')),

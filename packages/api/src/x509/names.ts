@@ -20,7 +20,8 @@ export interface AlternativeNames {
 export function subjectOf(name: Name): Subject {
   const textsOf = (type: 'CN' | 'O') => {
     const texts = name.getField(type);
-    // The library returns a value of an unknown type as hex, and marks it only in JSON. A TLS server might read it as a name.
+    // The library returns values of unknown types as hex, and only its JSON form marks them as such. Reject them, because a TLS server
+    // might read such a value as a name.
     const marked = name.toJSON().flatMap((attributes) => attributes[type] ?? []);
     if (texts.some((text, i) => text !== marked[i]))
       throw new Error('x509: invalid RDNSequence: invalid attribute value: unsupported string type');

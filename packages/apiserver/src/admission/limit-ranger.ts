@@ -139,7 +139,7 @@ function amount(quantity: string | number | undefined): number {
   return quantity === undefined ? 0 : Number(parseQuantity(quantity).nanos) / 1e9;
 }
 
-/** Only the request of a claim counts. */
+/** Only the claim's storage request is checked against the limits. */
 function claimViolations({ type, min, max }: LimitRangeItem, claim: PersistentVolumeClaim): string[] {
   if (type !== 'PersistentVolumeClaim') return [];
   const request = claim.spec?.resources?.requests?.['storage'];

@@ -34,7 +34,7 @@ export class Round {
  */
 export class Repeats {
   readonly #round: Round;
-  /** Called since the last change. */
+  /** The webhooks or policies that have been called since the object last changed. */
   readonly #called = new Set<string>();
   readonly #due = new Set<string>();
   #last: string | undefined;
@@ -43,7 +43,7 @@ export class Repeats {
     this.#round = round;
   }
 
-  /** Called before the first webhook or policy of a pass. In between, other plugins may have changed the object. */
+  /** Called before the first webhook or policy of a pass. Other plugins may have changed the object since the previous pass. */
   begin(object: KubeObject | undefined): void {
     if (this.#round.isSecond && this.#called.size > 0 && this.#last !== JSON.stringify(object))
       this.#moveToDue();

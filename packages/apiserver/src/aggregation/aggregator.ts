@@ -204,7 +204,7 @@ export class Aggregator {
         const metadata = { ...object.metadata, uid: objects.random.uuid(), creationTimestamp: now };
         return { resource: this.#resource, key, object: { ...object, metadata } };
       });
-    // All are created in one transaction if none exists yet. Otherwise another server may have created some of them.
+    // Try to create all missing APIServices in one transaction. If another server has already created some, create them one by one.
     if (missing.length > 0 && !(await objects.createAll(missing))) {
       for (const { resource, key, object } of missing)
         await objects.create(resource, key, object).catch(ignoring('AlreadyExists'));

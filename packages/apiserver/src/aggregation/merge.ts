@@ -59,7 +59,7 @@ export function withRemoteResources(document: object, remote: readonly RemoteVer
   return { ...rest, items: [...merged.values()].sort((a, b) => inOrder(nameOf(a), nameOf(b))) };
 }
 
-/** The highest priority among the versions of a group counts. */
+/** Compares groups by priority. A group's priority is the highest priority of its versions. */
 function byGroupPriority(remote: readonly RemoteVersion[]): (a: string, b: string) => number {
   const versionsOf = byGroup(remote);
   const priorityOf = (name: string): number => {

@@ -92,7 +92,7 @@ export class AuditRecord {
     const constraint = this.#impersonated?.constraint;
     const sent = response === undefined || this.#sent === undefined ? undefined : this.#json(this.#sent);
     const text = query.toString();
-    // Patches contain parts of the object, which may be a Secret.
+    // Omit patch annotations at the Metadata level, because a patch contains parts of the object, which may be a Secret.
     const annotations = Object.fromEntries(
       [...this.annotations].filter(
         ([key]) => this.#rule.level !== 'Metadata' || !key.startsWith(PATCH_ANNOTATION),

@@ -8,7 +8,7 @@ import { LogFile } from './log-file.ts';
 import { AuditPolicy } from './policy.ts';
 import { AuditWebhook } from './webhook.ts';
 
-/** The audit log goes to a file, to a server, or to both. Without a policy or without a destination there is none. */
+/** The audit log goes to a file, a webhook, or both. Returns undefined if there is no policy or no destination. */
 export function createAudit(context: Context<ApiServerFlags>): Audit | undefined {
   const { flags, clock, released } = context;
   const { policy, file, webhook } = released?.security?.audit ?? auditOf(flags) ?? {};

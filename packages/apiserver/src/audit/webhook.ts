@@ -66,7 +66,10 @@ export class AuditWebhook implements AuditSink {
         } catch (error) {
           if (tries < TRIES_MAX) await clock.sleep(FIRST_PAUSE_MS * 2 ** (tries - 1));
           else {
-            log.error('audit events were not sent', { err: error, count: batch.length + this.#droppedCount });
+            log.error('failed to send audit events', {
+              err: error,
+              count: batch.length + this.#droppedCount,
+            });
             this.#droppedCount = 0;
             break;
           }

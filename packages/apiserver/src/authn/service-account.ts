@@ -26,7 +26,7 @@ export interface ServiceAccountTokensOptions {
   readonly issuer: string;
   /** Private key (PEM) that signs tokens. */
   readonly signingKey: string | Buffer;
-  /** Public keys (PEM) to verify tokens: that of the signing key, and older ones. */
+  /** Public keys (PEM) that verify tokens: the public half of the signing key, and older keys. */
   readonly publicKeys: readonly (string | Buffer)[];
   readonly lookup: Lookup;
   readonly clock: Clock;

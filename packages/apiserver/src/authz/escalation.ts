@@ -20,7 +20,7 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
       const { resource, user, object, old, operation, namespace } = attributes;
       if (resource.group !== RBAC_GROUP || object === undefined || operation === 'DELETE') return;
       if (user.groups.includes(GROUP_MASTERS)) return;
-      // Labels count too, because they can add the rules of a role to others.
+      // Only changes to owners and finalizers skip the check. Label changes do not, because labels can aggregate a role into other roles.
       if (old !== undefined && changesOnlyOwners(object, old)) return;
       switch (resource.resource) {
         case 'roles':

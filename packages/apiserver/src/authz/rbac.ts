@@ -111,7 +111,8 @@ export class Rbac implements Authorizer {
   }
 
   /**
-   * The role's own rules and those of all roles that its selectors match, which is right even before the controller has updated the role.
+   * Returns the role's own rules plus those of all roles that its selectors match. The result is correct even before the aggregation
+   * controller has updated the role.
    */
   #aggregate(role: ClusterRole): readonly Rule[] {
     const { clusterRoles } = this.#caches;

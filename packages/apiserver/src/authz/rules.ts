@@ -72,7 +72,7 @@ function covers(held: Rule, atom: Rule): boolean {
   const resource = atom.resources?.[0] ?? '';
   if (!hasOrAll(held.apiGroups, group) || !coversResource(held.resources, resource)) return false;
   const heldNames = held.resourceNames ?? [];
-  // A rule with names does not cover all names.
+  // A rule restricted by `resourceNames` only covers those names.
   return (
     heldNames.length === 0 ||
     (atom.resourceNames !== undefined && heldNames.includes(atom.resourceNames[0] ?? ''))

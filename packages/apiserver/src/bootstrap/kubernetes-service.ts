@@ -42,8 +42,8 @@ export interface MasterServiceOptions {
 
 /**
  * Maintains the Service `default/kubernetes`, whose endpoints are all running API servers. Each server has a key with a lease, and writes
- * the endpoints according to the keys that exist (upstream: the lease endpoint reconciler). A server that stops removes its key; that of a
- * crashed one expires with its lease.
+ * the endpoints according to the keys that exist (upstream: the lease endpoint reconciler). A server removes its key when it stops. If it
+ * crashes, the key expires with its lease.
  */
 export class MasterService {
   readonly #options: MasterServiceOptions;
@@ -88,7 +88,7 @@ export class MasterService {
       // Another server has created the Service.
       if (isStatus(error, 'AlreadyExists')) return;
       if (!(error instanceof ClaimTakenError)) throw error;
-      log.error('the address of the kubernetes service is taken', { clusterIP });
+      log.error('the cluster IP of the kubernetes Service is already allocated', { clusterIP });
     }
   }
 
@@ -99,7 +99,7 @@ export class MasterService {
       await this.#writeEndpoints(await this.#alive());
     } catch (error) {
       pauseMs = RETRY_MS;
-      this.#options.log.warn('endpoints of the kubernetes service were not reconciled', {
+      this.#options.log.warn('failed to reconcile the kubernetes Service endpoints', {
         err: errorMessage(error),
       });
     }

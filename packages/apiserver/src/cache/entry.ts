@@ -234,7 +234,7 @@ const VERSION_KEY = Buffer.from('"resourceVersion":"');
 const METADATA_WITHIN_BYTES = 256;
 
 /**
- * The stored JSON with `"resourceVersion":"N",` inserted as the first field of the metadata. An object of a dry run was never stored: its
+ * The stored JSON with `"resourceVersion":"N",` inserted as the first field of the metadata. In a dry run the object is never stored: its
  * revision is 0, and it has no resourceVersion.
  */
 export function spliceRevision(stored: Uint8Array, revision: number): Uint8Array[] {
@@ -276,7 +276,7 @@ function replaceRevision(bytes: Buffer, revision: number): Uint8Array[] {
 
 /**
  * The text to store: kind, apiVersion and metadata first (see `spliceRevision`), without the resourceVersion, which the store determines.
- * An object without the field `managedFields` keeps those of `before`; an empty list removes them.
+ * If the object has no `managedFields`, it keeps the managed fields of `before`; an empty list removes them.
  */
 export function encodeForStore(object: KubeObject, before?: CacheEntry): Buffer {
   const { kind, apiVersion, metadata, ...rest } = withNulls(object);

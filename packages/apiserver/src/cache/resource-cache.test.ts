@@ -21,7 +21,7 @@ function stored(step: string): Buffer {
   return encodeForStore({ kind: 'Pod', apiVersion: 'v1', metadata });
 }
 
-test('a write shares its cache entry only with the event of the same revision', () => {
+test('a cache entry created by a write is reused only by the watch event with the same revision', () => {
   const cache = new ResourceCache();
   const created = cache.written('ns/p', 5, stored('created'), 'ADDED');
   assert.equal(cache.get('ns/p'), undefined);

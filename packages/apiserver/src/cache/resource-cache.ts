@@ -23,7 +23,7 @@ export class ResourceCache {
   #history = new History(0);
   /** Keys whose values exist but cannot be read, with the reason. */
   readonly #unreadable = new Map<string, string>();
-  /** The entries of this server's own writes whose events have not arrived yet. */
+  /** Entries that this server has written, but whose watch events have not arrived yet. */
   readonly #written = new Map<string, CacheEntry>();
   #version = 0;
 
@@ -175,7 +175,7 @@ export class ResourceCache {
     const missed = this.#history.since(revision);
     if (missed === undefined) return undefined;
     const watcher = this.#open({ filter, afterRevision: revision, initial: [], ...options });
-    // Matching an old version against the filter would parse it again.
+    // Skip events by topic first, because matching an old version against the filter would parse it again.
     const topic = filter.indexed && topicOf(filter.indexed.index, filter.indexed.value);
     for (const event of missed)
       if (topic === undefined || event.topics?.includes(topic) === true) watcher.offer(new Change(event));

@@ -120,8 +120,8 @@ function objectType(schema: Schema, isResource: boolean): CelType {
     if (escapeField(property) !== name && !(property === name && /^[a-z]+$/.test(name))) return undefined;
     const own = propertyOf(schema, property);
     const ofResource = isResource ? propertyOf(RESOURCE, property) : undefined;
-    // Expressions can access `name` and `generateName` in metadata. Other fields need a schema that declares the type fields and both
-    // names.
+    // Expressions can always access `metadata.name` and `metadata.generateName`. Other metadata fields are only accessible if the schema
+    // declares `apiVersion`, `kind` and those two fields.
     const found =
       property === 'metadata' && !describesNames(schema) ? (ofResource ?? own) : (own ?? ofResource);
     return found === undefined ? undefined : celTypeOf(found);

@@ -91,7 +91,7 @@ export class CustomResources {
       for (const name of this.#conflicted)
         if (groups.has(this.#seen.get(name)?.group ?? '')) this.#pending.add(name);
     }
-    // The objects of these definitions may be gone now.
+    // Recheck terminating CRDs, because their last objects may be gone now.
     for (const name of this.#terminating) this.#pending.add(name);
     if (this.#pending.size > 0) this.#work();
   }
@@ -141,7 +141,7 @@ export class CustomResources {
     this.#deps.objects.close(shown.prefix);
   }
 
-  /** Only one pass at a time. Changes during a pass are part of it. */
+  /** Runs one pass at a time. A running pass also handles the changes that arrive meanwhile. */
   #work(): void {
     if (this.#isWorking || this.#isStopped) return;
     this.#isWorking = true;
@@ -159,7 +159,7 @@ export class CustomResources {
         try {
           await this.#settle(name);
         } catch (error) {
-          log.warn('the status of a custom resource definition was not updated', {
+          log.warn('failed to update the status of a custom resource definition', {
             key: name,
             err: errorMessage(error),
           });

@@ -61,7 +61,7 @@ function rememberStorage(crd: CustomResourceDefinition): void {
     crd.status = { ...crd.status, storedVersions: [...stored, storage] };
 }
 
-/** Completes the rules of CustomResourceDefinitions. They are here because they need CEL. */
+/** Adds the remaining rules for CustomResourceDefinitions. They are defined in this package because they need CEL. */
 export function withOwnRules(resources: readonly ServedResource[]): readonly ServedResource[] {
   return resources.map((resource) =>
     qualifiedResource(resource) === qualifiedResource(CustomResourceDefinition)

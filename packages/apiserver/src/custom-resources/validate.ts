@@ -178,7 +178,7 @@ function* checkJunctors(schema: Schema, value: unknown, path: string): Generator
   if (not !== undefined && isGood(not)) yield wrong('not validate the schema (not)');
 }
 
-/** Returns a function that finds the old version of an item by its keys; items of other lists have none. */
+/** Returns a function that finds the old version of a list item by its keys. Items only have an old version in lists of type `map`. */
 export function correlatedItems(schema: Schema, old: unknown): (item: unknown) => unknown {
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(old)) return () => undefined;
   const byKeys = new Map(old.map((item) => [keysOf(schema, item), item as unknown]));

@@ -19,7 +19,7 @@ export function createFlowController(context: Context<ApiServerFlags> & Storage)
     },
     onChange: () =>
       void markDangling(objects, lookup).catch((error: unknown) =>
-        log.debug('the status of flow schemas is not up to date', { err: error }),
+        log.debug('failed to update the status of flow schemas', { err: error }),
       ),
   });
 }

@@ -112,7 +112,7 @@ export class Level {
     const flow = `${request.schema}/${request.flow}`;
     const queue = this.#hand(flow).toSorted((a, b) => a.waiting.length - b.waiting.length)[0];
     if (queue === undefined || queue.waiting.length >= this.#lengthMax) return undefined;
-    // A queue that was empty gets no credit for the turns that it did not need.
+    // A queue that was empty does not accumulate credit for the time it was idle.
     if (queue.waiting.length === 0) queue.served = Math.max(queue.served, this.#turn);
     request.queueIndex = queue.index;
     const one: Waiting = { start, request };

@@ -37,7 +37,7 @@ export class TlsListener {
       socket.on('error', () => socket.destroy());
       const peer = peerOfSocket(socket);
       if (peer.certificate === 'invalid') {
-        log.warn('connection with an invalid client certificate refused', { peer: peer.address });
+        log.warn('closed a connection with an invalid client certificate', { peer: peer.address });
         socket.destroy();
         return;
       }

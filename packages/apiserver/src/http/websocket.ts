@@ -26,7 +26,7 @@ async function acceptWebSocket({ raw, socket, head }: Upgraded): Promise<WebSock
   const server = new WebSocketServer({
     noServer: true,
     maxPayload: MESSAGE_BYTES_MAX,
-    // Browsers require one of the protocols that they offered. One that contains a token must not be sent back.
+    // Browsers require the server to select one of the offered protocols. Never select the one that contains a bearer token.
     handleProtocols: (offered) => [...offered].find((name) => !name.startsWith(BEARER_PROTOCOL)) ?? false,
   });
   return new Promise((resolve) => server.handleUpgrade(raw, socket, head, resolve));

@@ -14,7 +14,7 @@ import type { Lookup } from '../registry/lookup.ts';
 import { METRICS_GROUP } from './kinds.ts';
 import type { Summary, Usage, UsageReader } from './usage.ts';
 
-/** Hollow nodes run no processes whose usage could be measured. */
+/** The annotation for usage that is declared rather than measured, because hollow nodes run no processes. */
 const DECLARED = { 'kubelab.dev/usage': 'declared: the node is hollow, its containers have no processes' };
 const HOLLOW_RUNTIME = 'hollow://';
 /** The time over which the kubelets measure. */

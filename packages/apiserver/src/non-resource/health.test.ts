@@ -39,7 +39,7 @@ test('the log check fails when lines are lost', async (t) => {
   assert.deepEqual(failed((await api.ask('GET /livez')).text), ['log']);
 });
 
-test('a post-start hook passes when its step of the startup is done', async (t) => {
+test("a post-start hook's health check passes once its startup step has finished", async (t) => {
   const requests = await Harness.start();
   const deps = {
     store: new MemoryStore(),

@@ -20,7 +20,7 @@ suite('zpages', () => {
     assert.match((await api.ask('GET /flagz')).text, /\nsecure-port=6443\n/);
   });
 
-  test('both return objects to clients that request their kind', async () => {
+  test('statusz and flagz return API objects to clients that request their kind', async () => {
     const form = (kind: string, version = 'v1beta1') => ({
       headers: { accept: `application/json;as=${kind};v=${version};g=config.k8s.io` },
     });
@@ -33,7 +33,7 @@ suite('zpages', () => {
     assert.equal((await api.ask('GET /statusz', { headers: { accept: 'application/json' } })).code, 406);
   });
 
-  test('the monitoring group can read them, but other users cannot', async () => {
+  test('the monitoring group can read statusz and flagz, but other users cannot', async () => {
     assert.equal(
       (await api.ask('GET /statusz', { as: { name: 'm', groups: ['system:monitoring'] } })).code,
       200,
@@ -41,7 +41,7 @@ suite('zpages', () => {
     assert.equal((await api.ask('GET /flagz', { as: 'jane' })).code, 403);
   });
 
-  test('feature gates disable them', async () => {
+  test('feature gates disable statusz and flagz', async () => {
     const without = await Harness.start({ flags: { 'feature-gates': ['ComponentStatusz=false'] } });
     assert.equal((await without.ask('GET /statusz')).code, 404);
     await without.stop();

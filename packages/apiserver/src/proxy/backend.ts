@@ -83,7 +83,7 @@ async function serviceBackend(namespace: string, target: Target, deps: BackendDe
   );
 }
 
-/** The kubelet's port on a node is accessed with the API server's certificate, other ports without. */
+/** The API server presents its client certificate to the node's kubelet port, but not to other ports. */
 function nodeBackend(
   { scheme, name, port }: Target,
   asked: string,
@@ -97,7 +97,7 @@ function nodeBackend(
   return throughTls(scheme, (signal) => dialAddress(kubelet.host, number, signal));
 }
 
-/** The certificates of pods and Services are not verified, because it is unknown which ones are right. */
+/** The certificates of pods and Services are not verified, because the API server does not know which ones to trust. */
 function throughTls(scheme: 'http' | 'https', dial: Backend['connect']): Backend {
   if (scheme === 'http') return { connect: dial };
   return {

@@ -12,7 +12,7 @@ import { linkRewriter, proxiedUrl } from './links.ts';
 /** Credentials and impersonation headers are only for the API server. The body's length is set separately by `framingOf`. */
 const WITHHELD = /^(:|authorization$|impersonate-|x-remote-|x-forwarded-(uri|host|proto)$|content-length$)/;
 
-/** Splits the path into the part of the proxy and the part for the backend. */
+/** A request path, split into the proxy prefix and the path for the backend. */
 export interface ProxyPath {
   /** `/api/v1/namespaces/default/pods/web/proxy`. */
   readonly prefix: string;

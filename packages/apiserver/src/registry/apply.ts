@@ -26,7 +26,7 @@ export async function applyObject(call: Call, registry: Registry, patch: unknown
   const applied = (live: KubeObject | undefined): KubeObject => {
     const decoded = applyServerSide(call.resource, live, structuredClone(patch), options);
     if (decoded.unknown.length > 0) {
-      // Unknown fields are always rejected, whatever validation the client requests, because they could have no owner.
+      // Unknown fields are rejected regardless of `fieldValidation`, because no field manager could own them.
       const { kind, apiVersion } = call.resource;
       const what = `${call.info.namespace}/${call.info.name}; ${apiVersion}, Kind=${kind}`;
       throw errors.badRequest(

@@ -59,7 +59,7 @@ export async function storeNew(
   const { objects, admission } = registry;
   const attributes = attributesOf(call, 'CREATE', object, undefined);
   const applied = takeManagedFields(object);
-  // It is called before admission, because fields that the cluster adds have no manager.
+  // This is called before admission, because fields that admission adds have no manager.
   const findManagers = () =>
     owners === 'applied' ? applied : trackCreate(resource, object, trackingOf(call, objects.clock));
   const store = dryRun ? dryRunCreate : createCharged;

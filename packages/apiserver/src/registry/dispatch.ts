@@ -46,7 +46,7 @@ export class Dispatcher {
       return handler(call);
     }
     const verbs = subresource === undefined ? resource.verbs : subresource.verbs;
-    // Objects can only be created at the path of the collection, and changed at their own path.
+    // Objects can only be created at the collection's path, and only be changed at their own path.
     const isWrongPath =
       subresource === undefined &&
       (((info.name === '') !== ON_COLLECTION.has(info.verb) && !MAY_SELECT.has(info.verb)) ||

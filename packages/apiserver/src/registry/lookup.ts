@@ -22,7 +22,7 @@ export class Lookup {
 
   /** Read-only; undefined if the cache does not have the object. */
   get<T extends KubeObject>(type: ResourceType<T>, key: string): T | undefined {
-    // The objects of a resource have its type.
+    // The cast is safe, because a resource's cache only holds objects of that resource's type.
     return this.cache(type).get(key)?.object as T | undefined;
   }
 

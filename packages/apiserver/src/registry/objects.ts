@@ -237,7 +237,9 @@ export class Objects {
     return this.updateFor({}, resource, key, decide);
   }
 
-  /** Like `update`, for a request, whose write is traced. `known` is a state that the caller has just written, which the cache may lack. */
+  /**
+   * Like `update`, but traces the write for a request. `known` is a state that the caller has just written and that may not be cached yet.
+   */
   async updateFor(
     { tracer, known }: { readonly tracer?: RequestTracer | undefined; readonly known?: CacheEntry },
     resource: ServedResource,
@@ -308,7 +310,7 @@ export class Objects {
     const result = await this.#store.txn({
       compare: [isUnchanged, ...areFree, ...(change.with?.amend ?? [])],
       success: [op, ...relatedKeyOps(change.with)],
-      failure: [storeKey, ...claims.map((claim) => claim.key)], // These keys are read instead.
+      failure: [storeKey, ...claims.map((claim) => claim.key)], // If the transaction fails, these keys are read instead.
     });
     // #endregion
     if (result.succeeded) {

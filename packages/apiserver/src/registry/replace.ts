@@ -131,7 +131,8 @@ function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry)
     // Versions only increase, so one that is older than the cache's is certainly outdated.
     throw Number(resourceVersion) < current.revision ? settled(refusal) : refusal;
   }
-  // Upstream returns 422 for a patch. Here it is a Conflict too, which tells the client that the name now belongs to another object.
+  // Upstream returns 422 for a patch. kubelab returns Conflict for patches too, which tells the client that the name now belongs to another
+  // object.
   if (uid && uid !== current.object.metadata.uid) {
     const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.object.metadata.uid}`;
     throw errors.conflict(resource, info.name, why);

@@ -132,7 +132,7 @@ export class ServiceAllocator implements Allocator {
     const { spec, metadata } = service;
     if (needsNodePort(spec)) {
       for (const [index, port] of (spec.ports ?? []).entries()) {
-        // One number may be used for two protocols of the same Service, but only if the user requests it.
+        // Two protocols of one Service may share a node port, but only if the user requests it explicitly.
         port.nodePort ||= this.#pickPort(spec, avoid);
         this.#checkPort(metadata.name, `spec.ports[${index}].nodePort`, port.nodePort, before);
       }

@@ -5,7 +5,7 @@ import { type Lookup, served } from '../registry/lookup.ts';
 import type { Objects } from '../registry/objects.ts';
 import { ipAddressObject, isAllocated } from './ip-addresses.ts';
 
-/** A deletion is repaired after this time, and one pass covers all deletions until then. */
+/** The delay before a deleted IPAddress is recreated. One pass handles all deletions that happen during the delay. */
 const PAUSE_MS = 500;
 /** An address without a Service may belong to one that this server does not know yet. */
 const UNOWNED_MS = 60_000;

@@ -1,7 +1,7 @@
 import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
 import type { Store } from './store.ts';
 
-/** The key by which the API servers agree on who compacts, and up to which revision; the same as upstream's. */
+/** The etcd key that API servers use to agree on which of them compacts, and up to which revision. Upstream uses the same key. */
 const KEY = 'compact_rev_key';
 
 /**

@@ -55,7 +55,7 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
     if (budget !== undefined) {
       const mayGoUnready = !isPodReady(pod) && unreadyMayGo(budget);
       if (!mayGoUnready) await spend(budget, pod, registry, isDry);
-      // If the pod became ready after the check, deleting it would have needed the budget.
+      // Require the same resourceVersion, because a pod that becomes ready after this check must be charged to the budget.
       else
         options.preconditions = { ...options.preconditions, resourceVersion: pod.metadata.resourceVersion };
     }

@@ -8,8 +8,8 @@ export interface ScaleView {
 }
 
 /**
- * Scaling writes the object, but webhooks and policies get the request as it was: a Scale for the subresource `scale`. As in upstream,
- * rules for the object itself do not match.
+ * Scaling writes the parent object, but webhooks and policies see the original request: a Scale written to the `scale` subresource. As in
+ * upstream, rules for the parent object do not match.
  */
 export class ScaleAdmission extends Admission {
   readonly #inner: Admission;

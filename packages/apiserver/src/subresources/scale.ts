@@ -103,7 +103,7 @@ async function rescale(
   registry: Registry,
   make: (current: Scale) => Scale & KubeObject,
 ): Promise<Outcome> {
-  // The write is treated as one of the object itself, with all its rules.
+  // The write is treated as an update of the parent object, so all of that object's rules apply.
   const main: Call = { ...call, subresource: undefined, ownedThrough: 'scale' };
   const { entry } = await replace(main, withScaleAdmission(registry, call.resource), (old) => {
     const object = structuredClone(old);

@@ -22,7 +22,7 @@ import { attributesOf } from '../registry/create.ts';
 import type { Lookup } from '../registry/lookup.ts';
 
 const SECONDS_DEFAULT = 3600;
-/** The value that kubelets request. It is unusual, so that other clients do not use it by chance. */
+/** The token lifetime that kubelets request. The value is deliberately unusual, so that other clients do not use it by chance. */
 const KUBELET_SECONDS = 3607;
 const EXTENDED_SECONDS = 365 * 24 * 3600;
 
@@ -70,7 +70,7 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   const wanted = spec.expirationSeconds;
   const secondsMax = Math.floor(deps.flags['service-account-max-token-expiration'] / 1000);
   const seconds = secondsMax > 0 ? Math.min(wanted, secondsMax) : wanted;
-  // Extended, because programs that only read their token at the start would lose access after an hour.
+  // Pod tokens get a longer lifetime, because programs that only read their token at startup would lose access after an hour.
   const isOfPod = bound.pod !== undefined && seconds === KUBELET_SECONDS;
   const isForApi = audiences.every((audience) => deps.audiences.includes(audience));
   const isExtended = deps.flags['service-account-extend-token-expiration'] && isOfPod && isForApi;

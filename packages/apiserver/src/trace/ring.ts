@@ -34,7 +34,7 @@ export class TraceRing {
     }
   }
 
-  /** A program with many watches gets one step for each revision. */
+  /** Whether this revision is new to the watcher. A program with many watches gets only one step per revision. */
   isNewTo(watcher: string, revision: number): boolean {
     if (revision <= (this.#sent.get(watcher) ?? 0)) return false;
     if (this.#sent.size >= WATCHERS_MAX) this.#sent.clear();

@@ -62,7 +62,7 @@ export function storedVersionOf(resource: ServedResource): ServedResource {
 const isSameResource = (a: ServedResource, b: ServedResource): boolean =>
   a.group === b.group && a.resource === b.resource;
 
-/** Versions that only differ in their name. */
+/** The conversion between versions that differ only in name. */
 function sameShape(resource: ServedResource, stored: ServedResource): Conversion {
   const named = (to: ServedResource, object: KubeObject): KubeObject => ({
     ...(conform(to.schema, object).object as unknown as KubeObject),
@@ -101,7 +101,7 @@ function rulesThrough({ rules }: ServedResource, stored: ServedResource, convers
     through(object, (other) => prepareForUpdate(stored, other, toStored(old), subresource));
   return {
     ...rules,
-    // The validation of the stored version reports these.
+    // Invalid finalizers and a missing spec are reported when the stored version is validated.
     acceptsAnyFinalizer: true,
     needsSpec: false,
     applyDefaults: (object) => through(object, (other) => applyDefaults(stored, other)),

@@ -126,7 +126,7 @@ function presenceTest({ args: [field] }: CallNode): Expression {
   return { ...field, isTest: true };
 }
 
-/** A comprehension over an empty list whose initial value is the bound one, which is how cel-go binds a name. */
+/** Binds a name the way cel-go does: as a comprehension over an empty list, with the bound value as the accumulator's initial value. */
 function bind([variable, value, result]: readonly (Expression | undefined)[], position: number): Expression {
   return {
     kind: 'comprehension',
@@ -141,7 +141,7 @@ function bind([variable, value, result]: readonly (Expression | undefined)[], po
   };
 }
 
-/** `x.optMap(v, f(v))`: an empty optional stays empty, and a present value is passed to the expression by name. */
+/** `x.optMap(v, f(v))`: an empty optional stays empty. Otherwise its value is bound to `v` and the expression is evaluated. */
 function optionalMap(
   { target, args: [variable, transform], position }: CallNode,
   wrap: (value: Expression) => Expression,

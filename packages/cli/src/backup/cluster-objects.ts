@@ -78,7 +78,7 @@ export function isUsersObject(object: Manifest): boolean {
   if (ownerReferences.some(({ controller }) => controller === true)) return false;
   if (DEFAULTS.has(`${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`)) return false;
   if (MANAGED_ANNOTATIONS.some((key) => annotations[key] !== undefined)) return false;
-  // EndpointSlices that a user made carry the label too, with another value.
+  // User-created EndpointSlices also have this label, but with a different value.
   if (MANAGED_LABELS.some((key) => labels[key] !== undefined && !isForeignSlice(labels[key]))) return false;
   switch (kind) {
     case 'ConfigMap':

@@ -22,7 +22,7 @@ export function fileOf({ apiVersion, kind, metadata }: Manifest, resource: strin
   return join(step, metadata.namespace ?? '', folder, `${shortName(metadata.name)}.yaml`);
 }
 
-/** The objects by the paths of their files. A path that is taken, ignoring case as macOS does, gets a number. */
+/** Maps each file path to its object. If a path is already taken (ignoring case, as macOS does), a number is added to it. */
 export function filesOf(found: readonly { object: Manifest; resource: string }[]): Map<string, Manifest> {
   const files = new Map<string, Manifest>();
   const taken = new Set<string>();

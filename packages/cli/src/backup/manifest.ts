@@ -21,7 +21,7 @@ type Fields = Readonly<Record<string, unknown>>;
 export interface LabDefaults {
   /** The storage class of claims that name none. */
   readonly storageClass?: string | undefined;
-  /** The seconds for which pods stay on a node that is not ready. */
+  /** How many seconds pods stay on a node that is not ready. */
   readonly tolerationSeconds: readonly number[];
 }
 

@@ -11,7 +11,7 @@ import { StoreGateway } from '@kubelab/lab/saves';
 import { kubelabCommand } from '@kubelab/lab/self';
 
 const SILENCE_MS = 30_000;
-/** Clients may have seen later revisions than the snapshot contains. A jump larger than this makes them list again. */
+/** Clients may have seen later revisions than the snapshot contains. Increasing the revision by this much forces them to list again. */
 const REVISIONS_BEYOND = 1_000_000_000;
 
 /** Saves an etcd snapshot from the first member that responds, as `etcdctl snapshot save` does. */

@@ -4,7 +4,7 @@ import { describeLab, type MemberPlan } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { adminClient } from './clients.ts';
 
-/** The taint of a node that is being stopped, so that the replacements of its pods are placed elsewhere. */
+/** The taint of a node that is being stopped, so that replacement pods are scheduled on other nodes. */
 export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
 
 const API_MS = 5000;
@@ -28,7 +28,7 @@ done`;
 
 /** Adds or removes the taint of a stopping node. Errors are ignored, so that a node can be stopped and started while the API is down. */
 export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {
-  // For a node that joined there are no administrator's credentials on this machine.
+  // This machine has no administrator credentials for a node that joined another lab.
   if (!describeLab(lab.plan).hasControlPlane) return;
   using client = await adminClient(lab);
   try {

@@ -95,7 +95,7 @@ async function* linesOf(lab: OpenLab, run: Run, query: Record<string, string>): 
   try {
     yield* openLines(lab, run, query);
   } catch (error) {
-    // The previous run's log may be removed already, so only errors of the current one are shown.
+    // The previous run's log may already have been removed, so only errors for the current run are shown.
     if (query['previous'] === undefined) warn(`${namespace}/${pod} ${container}: ${errorMessage(error)}`);
   }
 }

@@ -157,7 +157,7 @@ async function subjectOf(given: Flags<typeof flags>, rest: readonly string[]) {
   };
 }
 
-/** Rejects what would otherwise only fail after minutes. */
+/** Rejects invalid input early, instead of failing minutes later. */
 async function requireUsable(
   given: Flags<typeof flags>,
   { operator: [program = ''] }: Pick<Replay, 'operator'>,

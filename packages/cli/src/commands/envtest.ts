@@ -63,7 +63,7 @@ async function kubectlScript(): Promise<string> {
   return `echo 'kubectl was not found: install it and run "kubelab envtest" again, or set TEST_ASSET_KUBECTL' >&2\nexit 127`;
 }
 
-/** The folder is named after its content, so other flags or another kubelab do not change the programs of a test that is running. */
+/** The folder name is derived from its content, so different flags or another kubelab version cannot change a running test's programs. */
 async function writeScripts(scripts: Readonly<Record<string, string>>): Promise<string> {
   const hash = createHash('sha256').update(JSON.stringify(scripts)).digest('hex');
   const folder = join(userCache(), 'envtest', hash.slice(0, 12));

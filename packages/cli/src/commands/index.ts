@@ -109,7 +109,7 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
 
 export const COMMANDS: CommandTable = Object.fromEntries(Object.values(GROUPS).flatMap(Object.entries));
 
-/** The programs that replace one of Kubernetes or etcd. */
+/** The programs that each replace a Kubernetes component or etcd. */
 const WITH_UPSTREAM = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
 
 export function usage(): string {

@@ -17,7 +17,7 @@ import { type Reporter, SILENT } from '../operations/reporter.ts';
 import { terminalReporter, warn } from '../terminal.ts';
 import type { Command } from './command.ts';
 
-/** The release of kind that this command was compared with. Some callers choose their flags by it. */
+/** The kind release that this command was compared with. Some callers choose their flags based on this version. */
 const KIND_VERSION = '0.31.0';
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 /** kind prints its Go version as the third word. */

@@ -8,7 +8,7 @@ import { provideKubectl } from '../kubectl/provide.ts';
 import { splitArguments } from '../kubectl/words.ts';
 import { type Command, defineCommand, toggle } from './command.ts';
 
-/** Holds the path of the installed kubectl while it runs. That may be a wrapper around this command, which must not call it again. */
+/** Set to the path of the installed kubectl while that runs. If it is a wrapper around this command, this prevents an endless loop. */
 const CALLED = 'KUBELAB_KUBECTL_CALLED';
 
 const command = defineCommand({

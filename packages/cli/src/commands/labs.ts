@@ -20,7 +20,7 @@ export const labs = defineCommand({
   },
   async run({ flags }) {
     const names = await labNames();
-    // A lab of the same name in the home hides the Compose lab. So does a container engine that is not responding.
+    // The Compose lab is not listed if the home folder has a lab of the same name, or if the container engine is not responding.
     if (!names.includes(COMPOSE_LAB) && (await openCompose(COMPOSE_LAB).catch(() => undefined)))
       names.unshift(COMPOSE_LAB);
     const rows = await Promise.all(names.map(describe));

@@ -116,7 +116,7 @@ async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratc
 /** Copies the backup's data into the container engine's volumes. */
 async function fillVolumes(lab: OpenLab, scratch: string): Promise<void> {
   const { loadClaims, loadStoreData } = await import('../backup/volume-files.ts');
-  // Filling them needs the members' image, which may have to be built first.
+  // Filling the volumes needs the members' image, which may have to be built first.
   await lab.driver.prepare(lab, tell);
   const dataOf = (member: string) => join(scratch, 'store', member);
   await restoreStore(lab, join(scratch, SNAPSHOT), dataOf);

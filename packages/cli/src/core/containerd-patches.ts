@@ -9,7 +9,7 @@ import { readToml, type TomlSetting } from './toml.ts';
 /** The names of the CRI plugin in the versions of containerd's configuration. */
 const CRI_PLUGIN = /^(cri|io\.containerd\.(grpc\.v1\.cri|cri\.v1\.(images|runtime)))$/;
 
-/** Settings of the CRI plugin with the values that kubelab's nodes behave like. Both cgroup drivers enforce the same limits. */
+/** CRI plugin settings, with the values that match how kubelab's nodes already behave. Both cgroup drivers enforce the same limits. */
 const ALWAYS: Readonly<Record<string, readonly string[]>> = {
   enable_cdi: ['true'],
   cdi_spec_dirs: ['/etc/cdi,/var/run/cdi'],

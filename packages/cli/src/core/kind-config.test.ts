@@ -113,7 +113,7 @@ suite('kubeadm patches', () => {
     assert.deepEqual([proxyMode, ipvsScheduler, notices], ['ipvs', 'lc', []]);
   });
 
-  test('each key that is left is named', async () => {
+  test('each ignored key is reported by name', async () => {
     const { notices } = await patched(
       cluster('imageRepository: r.test, scheduler: {extraArgs: {kube-api-qps: 9, bind-address: 0.0.0.0}}'),
       apiArgs('{request-timeout: 5m, enable-aggregator-routing: true, feature-gates: Gone=true}'),

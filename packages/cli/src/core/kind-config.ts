@@ -76,7 +76,7 @@ export function readKindConfig(value: unknown, file: string, parseYaml: ParseYam
   };
 }
 
-/** Only a cluster of `kubelab kind` can leave out an add-on. */
+/** Only a cluster created by `kubelab kind` can skip an add-on. */
 export function cannotSkip(phase: string): string {
   return `${phase} cannot be turned off`;
 }

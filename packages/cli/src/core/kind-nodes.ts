@@ -24,7 +24,7 @@ export interface KindReader {
 /** kubeadm uses these files if they exist, instead of generating them. */
 const AUTHORITIES = ['ca.crt', 'sa.key', 'front-proxy-ca.crt'].map((name) => `${KUBEADM_PKI}/${name}`);
 
-/** Folders of kind's nodes that files mount to keep or supply their contents, and that kubelab's nodes do not use. */
+/** Paths on kind's nodes that configuration files mount to persist or supply their contents. kubelab's nodes do not use them. */
 const UNUSED_PATHS: Readonly<Record<string, string>> = {
   '/var/local-path-provisioner': 'persistent volumes are stored elsewhere',
   '/var/lib/containerd': 'images are stored elsewhere',

@@ -84,7 +84,7 @@ function readStore(fields: Fields): LabConfig['store'] {
   return store.urls.length === 0 ? fields.fail('urls', 'the URLs of the etcd members are required') : store;
 }
 
-/** Either a number of equal nodes, or a list with the settings of each node. */
+/** Either a number of identical nodes, or a list with the settings of each node. */
 function readNodes(fields: Fields): NodeSettings[] | undefined {
   if (['number', 'string'].includes(typeof fields.raw('nodes')))
     return Array.from({ length: fields.number('nodes', 1, HOLLOW_NODES_MAX) ?? 0 }, () => ({}));

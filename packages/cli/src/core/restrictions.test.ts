@@ -6,7 +6,7 @@ import { expectsDocker, realNodesAdvice, reasonAgainstDocker, requireFeatures } 
 const NO_TOOL: Gap = { feature: 'nftables', why: 'nft is not installed' };
 const NO_CGROUPS: Gap = { feature: 'cgroups', why: '/sys/fs/cgroup is not writable' };
 
-test('Docker is only passed over for gaps that its nodes would have too, and could not work around', () => {
+test('the Docker driver is skipped only for missing features that its nodes would also lack and cannot work around', () => {
   assert.equal(reasonAgainstDocker([BRIDGE_GAP, NO_TOOL]), undefined);
   assert.match(reasonAgainstDocker([BRIDGE_GAP, controllerGap('memory')]) ?? '', /memory cgroup controller/);
 });

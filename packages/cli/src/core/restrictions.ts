@@ -7,7 +7,9 @@ export function sharesKernel(engine: Engine): boolean {
   return engine.state === 'running' && engine.isHere && engine.mode === 'rootful';
 }
 
-/** Why nodes in namespaces are the better choice although Docker is running. They do not depend on Docker's cgroups and packet rules. */
+/**
+ * The reason to prefer nodes in namespaces even though Docker is running. Such nodes do not depend on Docker's cgroups and packet rules.
+ */
 export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
   // kubelab's image has its own nft, and Docker's volumes are not in the labs' folder.
   const harmless = ({ feature, why }: Gap) =>
@@ -20,7 +22,7 @@ export function expectsDocker({ state }: Pick<Engine, 'state'>, dockerHost: stri
   return Boolean(dockerHost) || state === 'waking' || state === 'denied';
 }
 
-/** What the user can do if neither driver with containers works. */
+/** What the user can do if neither of the drivers that run containers works. */
 export function realNodesAdvice(
   docker: Pick<Obstacle, 'mend'>,
   netns: { readonly isRestricted?: boolean | undefined },

@@ -45,7 +45,7 @@ export class ScratchLab implements AsyncDisposable {
     this.#remover = spawn('/bin/sh', words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
   }
 
-  /** The lab that `up` creates with these settings. Without `canReset` it is recreated for each run. `signal` ends its start early. */
+  /** The lab that `up` creates with these settings. Without `canReset` it is recreated for each run. `signal` aborts its startup. */
   cluster(settings: UpFlags, canReset: boolean, signal: AbortSignal): Cluster {
     const name = this.#name;
     const up = async (report: Reporter) =>

@@ -124,7 +124,7 @@ async function versionOf(...words: readonly string[]): Promise<string | undefine
 async function netnsFacts(): Promise<Facts['netns']> {
   const probe = await tryNode();
   if (probe.ok || probe.missing === undefined) return probe;
-  // Only apt's packages are installed by `up`.
+  // `up` can only install packages with apt.
   return (await tryRun(['apt-get', '--version'])) === undefined ? { ok: false, why: probe.why } : probe;
 }
 
@@ -148,7 +148,7 @@ async function portsOfOthers(engine: RunningEngine | undefined): Promise<number[
 
 async function firewallFacts(): Promise<FirewallFacts> {
   const hasUfw = /^ENABLED=yes/m.test(await readText('/etc/ufw/ufw.conf'));
-  // firewall-cmd may ask a user for a password, and systemctl does not.
+  // Use systemctl, because firewall-cmd may prompt for a password.
   const hasFirewalld = (await ask('systemctl', 'is-active', 'firewalld')) !== undefined;
   return {
     active: [...(hasUfw ? ['ufw'] : []), ...(hasFirewalld ? ['firewalld'] : [])],

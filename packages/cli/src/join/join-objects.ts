@@ -29,7 +29,7 @@ import {
 } from '@kubelab/lab/plan';
 
 const RBAC = 'rbac.authorization.k8s.io';
-/** The label that API servers put on objects of every cluster. Exports leave such objects out. */
+/** The label that API servers put on the default objects of every cluster. Exports skip these objects. */
 const LABELS = { 'kubernetes.io/bootstrapping': 'true' };
 const group = (name: string) => ({ apiGroup: RBAC, kind: 'Group', name });
 const user = (name: string) => ({ apiGroup: RBAC, kind: 'User', name });

@@ -46,6 +46,6 @@ export function requireAddress(memberCidr: string, taken: ReadonlySet<string>) {
 export async function releaseLink(client: KubeClient, node: string): Promise<void> {
   await client
     .patch(ConfigMap, PLACE, { data: { [node]: null } }, { type: 'merge' })
-    // No node has ever joined a lab that lacks the ConfigMap.
+    // If the ConfigMap is missing, no node has ever joined this lab.
     .catch(ignoring('NotFound'));
 }

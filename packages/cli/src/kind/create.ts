@@ -15,7 +15,7 @@ import type { KindFlags } from './core/command-line.ts';
 import { contextOf, labNameOf } from './core/names.ts';
 import { addKindContext, kubeconfigTarget } from './kubeconfig.ts';
 
-/** `kind create cluster`, translated to the `up` operation. `warn` reports the settings of the file that have no effect, also with `-q`. */
+/** `kind create cluster`, translated to the `up` operation. `warn` reports the file's settings that have no effect, even with `-q`. */
 export async function createCluster(
   flags: KindFlags,
   report: Reporter,
@@ -37,7 +37,7 @@ export async function createCluster(
   tell(`Creating cluster "${cluster}" as kubelab lab "${folder.name}" ...`);
   const options = {
     name: folder.name,
-    // kind only warns when --wait expires, so a short one must not make the creation fail.
+    // kind only warns when --wait expires, so a short timeout must not make cluster creation fail.
     settings: { wait: Math.ceil(Math.max(flags.wait ?? 0, READY_MS)) },
     config: { ...config, notices: [] },
     notify,

@@ -26,7 +26,7 @@ export async function install(directory: string, report: Reporter): Promise<stri
       'choose another directory, and put it first in PATH',
     );
   await mkdir(directory, { recursive: true });
-  // A shell may be reading the old script, so that one is replaced in one step.
+  // A shell may be reading the old script, so replace it atomically.
   const fresh = isOurs ? join(directory, `.kind.${process.pid}`) : path;
   await writeFile(fresh, `${HEADER}exec ${shellQuote(LAUNCHER)} kind "$@"\n`, { flag: 'wx', mode: 0o755 });
   await rename(fresh, path);

@@ -16,7 +16,7 @@ export async function contextNamespace(
   userFiles = (process.env.KUBECONFIG || join(homedir(), '.kube/config')).split(delimiter),
 ): Promise<string | undefined> {
   const own = await currentContext([labKubeconfig]);
-  // A broken kubeconfig of the user must not stop a command that does not need it.
+  // A broken user kubeconfig must not stop a command that does not need it.
   const users = await currentContext(userFiles).catch(() => undefined);
   return (users?.server === own.server ? users?.namespace : undefined) || own.namespace;
 }

@@ -138,7 +138,7 @@ class KubeconfigText {
     const contexts = before.contexts ?? [];
     const noted = previousOf(contexts.find((entry) => entry?.name === name));
     const previous = contexts.some((entry) => entry?.name === noted) ? (noted ?? '') : '';
-    // A lab that was merged after this one inherits this one's previous context.
+    // A lab that was merged later inherits the removed lab's previous context.
     for (const [index, entry] of contexts.entries()) {
       if (previousOf(entry) !== name) continue;
       const place = entry.context?.extensions?.findIndex((each) => each.name === PREVIOUS);

@@ -82,7 +82,7 @@ export async function changeKubeconfig(
   await rewrite(path, change, keepsOriginal);
 }
 
-/** The copy of the original is only made while the file has no lab's key, which would outlive the lab there. */
+/** The original is only backed up while it contains no lab's key, because the backup would keep that key after the lab is deleted. */
 async function rewrite(
   path: string,
   change: (text: string) => string | undefined,
@@ -92,7 +92,7 @@ async function rewrite(
   const before = isThere ? await readText(path) : '';
   const after = change(before);
   if (after === undefined) return;
-  // This also writes through a link whose file is not there yet.
+  // This also works for a symbolic link whose target does not exist yet.
   if (!isThere) return await writeFile(path, after, { mode: 0o600 });
   await access(path, constants.W_OK);
   if (keepsOriginal && !OWN_ENTRY.test(before) && !existsSync(`${path}.before-kubelab`))
@@ -100,7 +100,7 @@ async function rewrite(
   await replaceFile(path, after, (unfinished) => copyOwner(path, unfinished));
 }
 
-/** Takes the lock that kubectl takes, so that neither undoes a change of the other. */
+/** Takes the same lock as kubectl, so that the two cannot overwrite each other's changes. */
 async function lock(path: string): Promise<Disposable> {
   const file = `${path}.lock`;
   for (let tries = 0; tries < LOCK_TRIES; tries++) {

@@ -19,7 +19,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** The release of Kubernetes that kubelab implements. */
 export const RELEASE = KUBERNETES_VERSION.replace(/\+.*/, '');
 
-/** The address of the release's kubectl for a platform, at Kubernetes' own site or at the user's mirror of it. */
+/** The download URL of this kubectl release for a platform, on the Kubernetes download site or on the user's mirror. */
 export function kubectlUrl(env: Environment, { platform, arch }: { platform: string; arch: string }): string {
   const site = (env.KUBELAB_KUBECTL_MIRROR || RELEASES).replace(/\/+$/, '');
   return `${site}/${RELEASE}/bin/${platform}/${PROCESSORS[arch] ?? arch}/kubectl`;

@@ -66,7 +66,7 @@ test("if the download fails, the image's kubectl is used", onLinux, async (t) =>
 });
 
 for (const version of ['v1.32.3', RELEASE]) {
-  test(`a kubectl ${version} that an earlier version kept under the release's name is recognized`, async (t) => {
+  test(`a kubectl ${version} that an earlier kubelab cached under the release's name is recognized`, async (t) => {
     const state = await machine(t);
     const legacy = join(state.folder, `kubelab/kubectl-for-${RELEASE}-${process.platform}-${process.arch}`);
     await mkdir(legacy, { recursive: true });

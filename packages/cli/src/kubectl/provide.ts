@@ -9,7 +9,7 @@ import { ask } from '../terminal.ts';
 import { userCache } from '../user-folders.ts';
 import { download, kubectlUrl, RELEASE } from './download.ts';
 
-/** The places of kubectl in the members' image. */
+/** The possible paths of kubectl in the members' image. */
 const IMAGE_PATHS = ['/usr/bin/kubectl', '/usr/local/bin/kubectl'];
 
 /** Each kubectl in the cache has a folder that is named after its version. */
@@ -31,8 +31,8 @@ export function keptKubectl(): string {
 }
 
 /**
- * The path of a kubectl for a machine that has none. It is the release that matches the lab if the user agrees to download it, and
- * otherwise a copy of the image's, which is older. It runs on the machine itself, so that files, editors and `port-forward` work.
+ * The path of a kubectl for a machine that has none. If the user agrees, the release that matches the lab is downloaded. Otherwise the
+ * older kubectl from the image is copied. It runs on the machine itself, so that files, editors and `port-forward` work.
  */
 export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<string> {
   if (keptKubectl() === legacyPath())
@@ -95,7 +95,7 @@ async function fetchRelease(url: string, target: string): Promise<string> {
   return RELEASE;
 }
 
-/** Asks on a terminal. Standard output is left alone, because it may be piped into a program that expects kubectl's. */
+/** Asks on the terminal. Nothing is written to stdout, which may be piped into a program that expects kubectl's output. */
 async function agrees(question: string): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
   return /^(y|yes|)$/i.test(await ask(question, process.stderr).catch(() => 'no'));

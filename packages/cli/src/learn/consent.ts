@@ -14,7 +14,8 @@ export async function requireConsent(
 ): Promise<void> {
   const unknown = lessons.filter((lesson) => !warned.has(lesson.folder) && needsConsent(lesson, driver));
   if (unknown.length === 0) return;
-  // This command has no terminal, but a user is present. Its caller may also be the script of another lesson.
+  // Inside a lesson, never continue without asking: a user is present despite the missing
+  // terminal, and the caller may be another lesson's script.
   if (isWithinLesson())
     throw new Error(
       `${oneLine(unknown[0]?.folder ?? '')} needs your confirmation: start it from the dashboard or from a terminal outside the lab`,

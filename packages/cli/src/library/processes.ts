@@ -82,11 +82,11 @@ class Helper {
     this.#exitCode = new Promise((resolve) => child.once('close', resolve));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text));
     child.on('error', (error) => (this.#stderr += error.message));
-    // Writing to a process that has exited fails, and its output is the better error.
+    // Writing fails if the process has exited. Its output explains the failure better than the write error.
     child.stdin.on('error', () => undefined);
   }
 
-  /** A call sees the current variables and working directory of the importing process. */
+  /** A call must see the current environment variables and working directory of the importing process. */
   canRunIn(env: NodeJS.ProcessEnv): boolean {
     return this.#child.stdin.writable && this.#context === contextOf(env);
   }

@@ -25,7 +25,7 @@ function callsOn(name: string) {
     return [lab, requireMembers(lab.plan, [member])] as const;
   };
   return {
-    // The options `flags` and `onOutput` are defined as the flags and the output of this command.
+    // The library's `flags` and `onOutput` options correspond to the flags and the output of this command.
     up: (flags: readonly string[]) => up.run(['--name', name, ...flags]),
     down: async () => void (await downLab({ name }, report)),
     env: async () => labVariables(await openLab(name)),

@@ -15,7 +15,7 @@ import { withArchiveFile } from '../archive-file.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { Reporter } from './reporter.ts';
 
-/** Run on the node, because the machine may have a containerd of its own. */
+/** Runs on the node, because the host may have its own containerd. */
 const CONTAINERD_LOAD = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
 
 /** An archive, or an image of the host's engine. */
@@ -49,7 +49,7 @@ async function load(
   const path =
     'file' in source ? source.file : await saveFromHost(source.image, join(scratch.path, 'image.tar'));
   let archive = await readArchive(path, scratch.path, name);
-  // podman saves its image `web:1` as `localhost/web:1`, which is another name for a node.
+  // podman saves the image `web:1` as `localhost/web:1`, which a node would treat as a different image.
   const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
   if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
     archive = await readArchive(path, scratch.path, asked);

@@ -131,7 +131,7 @@ function startSteps(
     },
     { title: `Preparing the network (${plan.driver})`, run: (tell) => driver.prepare(lab, tell) },
     { title: `Starting ${first.length} members`, run: () => driver.start(lab, first) },
-    // A light lab is ready in about the time that the etcd client takes to load.
+    // Skipped in a light lab, which is ready in about the time that it takes to load the etcd client.
     !hasEmbeddedEtcd && {
       title: 'Waiting for etcd to elect a leader',
       run: (tell) => storeReady({ ...waiter, tell }),

@@ -31,7 +31,7 @@ export interface UpOptions {
   readonly name: string;
   /** These take precedence over `config`. */
   readonly settings: UpFlags;
-  /** Its notices are reported once the settings are known to be valid. */
+  /** The notices in this configuration are reported once the settings are known to be valid. */
   readonly config: LabConfig;
   /** Reports a setting that has no effect. The default is the reporter's `info`. */
   readonly notify?: (notice: string) => void;
@@ -60,7 +60,7 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   return await bringUp(lab, report, { waitMs: options.settings.wait });
 }
 
-/** What the choice of the driver has found out about the machine. */
+/** What was learned about the machine while choosing the driver. */
 type Findings = Pick<LabPlan, 'isFallback' | 'gaps'>;
 
 /** Plans a new lab and writes its folder, without starting it. Warns about what it cannot enforce. The caller holds the creation lock. */

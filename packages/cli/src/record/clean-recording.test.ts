@@ -123,7 +123,7 @@ function recordingWith(value: string, copy: string): Recording {
 
 const fileOf = (recording: Recording) => packRecording(`${DATA_START}</script>`, recording, 1e8).html;
 
-test('REC-1 no nesting of encodings lets a reader recover a value from the file', () => {
+test('REC-1 a secret value cannot be recovered from the file, however its encodings are nested', () => {
   const unit = fc.constantFrom(...('abcXYZ019 !"%&\'+/:<=\\_-ä€😀'.match(/./gu) ?? []));
   const line = fc.string({ unit, minLength: 2, maxLength: 60, size: 'max' }).map((text) => `Q${text}7`);
   const layer = fc.tuple(
@@ -157,7 +157,7 @@ test('REC-1 no nesting of encodings lets a reader recover a value from the file'
   );
 });
 
-test('a Secret that the history lacks is removed too, and one that cannot be read is reported', () => {
+test('the value of a Secret that is not in the history is removed too, and an unreadable Secret is reported', () => {
   const later = { kind: 'Secret', data: { a: base64('hunter7') } };
   const cleaned = cleanRecording(recordingWith('', 'hunter7'), [later, undefined]);
   assert.ok(!canRecover('hunter7', fileOf(cleaned)));

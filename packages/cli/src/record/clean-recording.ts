@@ -1,4 +1,4 @@
-/** The single step between what was read from a lab and what may be written to a file. */
+/** Cleans the data that was read from a lab. All data passes through here before it is written to a file. */
 import { apiWords } from '@kubelab/api/vocabulary';
 import { Cleaner, type Recording } from '@kubelab/inspect/recording';
 import { finishHistory } from './read-history.ts';
@@ -6,7 +6,7 @@ import { finishHistory } from './read-history.ts';
 const UNREAD_SECRETS =
   'Warning: some Secrets could not be read, so copies of their values may remain in other objects and in logs.';
 
-/** `secrets` has versions that the history may lack, and undefined for each that could not be read. */
+/** `secrets` contains Secret versions that the history may lack. An entry is undefined if that version could not be read. */
 export function cleanRecording(raw: Recording, secrets: readonly (object | undefined)[]): Recording {
   const { history, members, traces } = raw;
   const cleaner = new Cleaner(
@@ -19,7 +19,7 @@ export function cleanRecording(raw: Recording, secrets: readonly (object | undef
       Math.round(atMs + admitMs + storeMs),
     ]),
   );
-  // Each field is named, so that a new one does not compile until it is either cleaned or known to be harmless.
+  // Fields are listed explicitly, so that a new field does not compile until it is either cleaned or known to be harmless.
   return {
     lab: raw.lab,
     driver: raw.driver,

@@ -14,7 +14,7 @@ import type { Cell, RecordedKind } from '@kubelab/inspect/recording';
 
 export type Printer = Pick<TablePrinter<KubeObject>, 'columns' | 'cells'>;
 
-/** The built-in kinds in the version in which they are stored. The group `events.k8s.io` only shows the core group's events. */
+/** The built-in kinds in their storage version. The group `events.k8s.io` is only another view of the core group's events. */
 const STORED = everyResource
   .filter(({ isStored, group }) => isStored && group !== 'events.k8s.io')
   .sort((a, b) => compareVersions(a.version, b.version));

@@ -17,7 +17,7 @@ import type { KeyValue, StoreSource } from './store-source.ts';
 
 /** The maximum number of revisions to read. More would take minutes. */
 const REVISIONS_MAX = 200_000;
-/** Encrypted values are read from the API one by one, for this long. */
+/** The time limit for reading encrypted values from the API, which is done one by one. */
 const DECRYPTING_MS = 60_000;
 const DEFINITIONS = '/registry/apiextensions.k8s.io/customresourcedefinitions/';
 /** The cleaner recognizes a Secret by these fields, which a value that was written directly to etcd may lack. */
@@ -27,11 +27,11 @@ export interface HistoryOptions {
   /** Reads a path of the API; rejects at once if there is no API. */
   readonly read: (path: string) => Promise<string>;
   readonly tell: (missing: string) => void;
-  /** Gets each version of a Secret, including those that the history drops, and undefined for one that cannot be read. */
+  /** Called for each version of a Secret, including those that the history drops. The argument is undefined if a version cannot be read. */
   readonly onSecret?: (secret: KubeObject | undefined) => void;
 }
 
-/** The versions have neither their times nor their cells yet, and are not cleaned. */
+/** The returned versions have no timestamps or table cells yet, and are not cleaned. */
 export async function readHistory(
   store: StoreSource,
   { read, tell, onSecret }: HistoryOptions,

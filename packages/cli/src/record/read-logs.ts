@@ -64,7 +64,7 @@ function outputOf(
   });
 }
 
-/** The logs of these pods and of those that their nodes have removed. All runs of a container are one log. */
+/** The logs of these pods, and of pods that their nodes have already removed. All runs of a container are joined into one log. */
 export async function podLogs(
   pods: readonly Pod[],
   nodes: readonly { readonly name: string; readonly isUp: boolean; readonly keepsLogs: boolean }[],
@@ -102,7 +102,7 @@ export async function podLogs(
         const whole = `${metadata.namespace}/${metadata.name}/${name}`;
         const query = `container=${name}&timestamps=true&tailLines=${LINES_MAX}`;
         const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/log?${query}`;
-        // The previous run may be removed already, and is then among the logs that the node has kept.
+        // If the previous run has already been removed, its log is among those that the node has kept.
         if (restartCount > 0) keep(whole, await ask(`${path}&previous=true`).catch(() => ''));
         await ask(path).then(
           (text) => keep(whole, text),

@@ -19,7 +19,7 @@ export interface StoreSource extends Disposable {
   /** The oldest revision that is not compacted, and the newest. */
   readonly first: number;
   readonly last: number;
-  /** Why the source may lack the newest writes, or is the only one. */
+  /** A warning that explains why the source may lack the newest writes, or why no other source is available. */
   readonly caveat?: string | undefined;
   keysAt(revision: number): Promise<readonly KeyValue[]>;
   /** The writes after this revision, at least up to `last`. A deletion has version 0. */
@@ -109,7 +109,7 @@ function watchFrom(store: StoreGateway, url: string, revision: number): AsyncGen
   return store.stream(url, 'watch', { create_request: request }, READ_MS);
 }
 
-/** Only the rejection of a watch names the revision of the last compaction. */
+/** etcd only reveals the revision of the last compaction when it rejects a watch. */
 async function oldestRevision(store: StoreGateway, url: string, last: number): Promise<number> {
   if (last <= 1) return 1;
   for await (const { events = [], compact_revision: compacted = 0 } of watchFrom(store, url, 1))

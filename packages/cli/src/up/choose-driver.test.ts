@@ -98,7 +98,7 @@ test('a caller that needs containers gets an error instead of hollow nodes', { s
   });
 });
 
-test('a lab that fell back says when real nodes have become possible', async (t) => {
+test('a lab that fell back to hollow nodes reports when real nodes become available', async (t) => {
   onlyPrograms(t, { docker: dockerScript(ENGINES.rootful) });
   const notice = await hollowNotice({ name: 'old', isFallback: true } as LabPlan);
   assert.match(notice, /CAN NOW RUN REAL NODES.*\n.*kubelab down --name old.*kubelab up --name old/);

@@ -24,7 +24,7 @@ const HELPFUL: Readonly<Record<string, string>> = {
 
 export interface Choice {
   readonly mayInstall: boolean;
-  /** If set, the choice fails with this hint instead of falling back to hollow nodes, unless a sandbox rules out real ones. */
+  /** If set, fail with this hint instead of falling back to hollow nodes, unless a sandbox makes real nodes impossible. */
   readonly insteadOfHollow?: string | undefined;
   /** Shows a warning even if the caller is quiet. */
   readonly notify?: ((notice: string) => void) | undefined;

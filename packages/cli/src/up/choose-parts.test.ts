@@ -60,7 +60,7 @@ test('a lab without these flags has no extra fields in its plan', async () => {
   assert.equal(JSON.stringify(await up([])), JSON.stringify(planLab(SMALL_LAB, allocate)));
 });
 
-test("UP-1 upstream's programs listen on the member's own address, and no flag changes that", async () => {
+test("UP-1 upstream's programs listen on the component's own address, and no flag changes that", async () => {
   const plan = await up(['--upstream=all', FROM]);
   const listening = (name: string) =>
     command(plan, name).filter((word) => /^(\/|--bind|--listen)/.test(word));
@@ -82,7 +82,7 @@ test("UP-1 upstream's programs listen on the member's own address, and no flag c
     await assert.rejects(up([arg], { current: plan }), /is managed by kubelab/);
 });
 
-test("kubelab's members speak HTTPS to upstream's API server, and the controllers use their own accounts", async () => {
+test("kubelab's components use HTTPS to reach upstream's API server, and the controllers use their own accounts", async () => {
   const plan = await up(['--upstream=kube-apiserver', FROM]);
   for (const name of ['node-1', 'scheduler-1', 'controller-manager-1'])
     assert.ok(command(plan, name).includes('--master=https://10.89.7.21:6443'), name);

@@ -4,7 +4,7 @@ import { describeDriver, type LabCni, type LabPlan, type LabRequest } from '@kub
 import { oneOf } from '../core/flag-values.ts';
 import { WrongDriverError } from './errors.ts';
 
-/** The plugin of a new lab, or of the existing one, which cannot change. Throws usage errors. */
+/** The CNI plugin of a new or existing lab. An existing lab cannot change its plugin. Throws usage errors. */
 export function cniChoice(text: string | undefined, current: LabPlan | undefined): LabCni {
   const hint = 'use kubelab, or none to install a plugin such as Flannel or Calico yourself';
   const wanted = oneOf('cni', text, ['kubelab', 'none'], hint);

@@ -1,4 +1,4 @@
-/** Errors of `up` with the facts that a caller with other flags, such as `kubelab kind`, needs to write its own hint. */
+/** Errors from `up`. They carry enough detail for a caller with different flags, such as `kubelab kind`, to write its own hint. */
 import { UsageError } from '@kubelab/component-base';
 import type { DriverName, Obstacle } from '@kubelab/lab/plan';
 

@@ -21,7 +21,7 @@ function explain(status: () => Promise<ReadonlyMap<string, MemberStatus>>): Prom
   return explainFailure(lab, failing);
 }
 
-test('a failed start shows the log of the crash-looping member, and only the warnings and errors of doctor', async (t) => {
+test('a failed start shows the log of the crash-looping component, and only the warnings and errors from doctor', async (t) => {
   onlyPrograms(t, {});
   const text = await explain(() =>
     Promise.resolve(new Map([['etcd-3', { state: 'restarting', restarts: 2 }]])),
@@ -34,7 +34,7 @@ test('a failed start shows the log of the crash-looping member, and only the war
   assert.doesNotMatch(text, /^(ok|note) /m);
 });
 
-test('if no member has crashed, it shows the log of the member that it waited for', async (t) => {
+test('if no component has crashed, a failed start shows the log of the component that it was waiting for', async (t) => {
   onlyPrograms(t, {});
   assert.match(await explain(() => Promise.resolve(new Map())), /Last log lines of node-2/);
 });

@@ -19,7 +19,7 @@ import { kindObjects } from './core/kind-objects.ts';
 import { NAMESPACE } from './core/kind-workloads.ts';
 import { dnsReady, until, type Waiter, WaitTimeout } from './wait-ready.ts';
 
-/** An annotation of kube-system. Objects that a user deletes afterwards are not created again. */
+/** Marks kube-system once the add-ons are installed, so that objects that a user deletes later are not recreated. */
 const INSTALLED = 'kubelab.dev/kind-addons-installed';
 const CONTROL_PLANE = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const PODS_MS = 60_000;

@@ -126,8 +126,8 @@ export async function nodesReady(
 }
 
 /**
- * Waits until the scheduler and the controller manager have synced their caches. The signs are the scheduler's Lease and the default
- * ServiceAccount. A check is skipped if the user's flags may disable its sign.
+ * Waits until the scheduler and the controller manager have synced their caches, as indicated by the scheduler's Lease and the default
+ * ServiceAccount. A check is skipped if the user's flags may prevent its object from being created.
  */
 export async function controllersReady(
   waiter: Waiter,

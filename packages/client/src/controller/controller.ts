@@ -102,7 +102,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
   }
 }
 
-/** The logger and the signal are created lazily, because they cost more than a typical pass, which has nothing to do. */
+/** The logger and the signal are created lazily, because most passes have nothing to do and cost less than creating them. */
 class PassContext implements ReconcileContext {
   readonly #key: ObjectKey;
   readonly #parent: Logger;

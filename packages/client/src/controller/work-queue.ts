@@ -104,7 +104,7 @@ export class WorkQueue {
     if (this.#dirty.has(key) && !this.#isShutDown) this.#offer(key);
   }
 
-  /** Like `done`, but the key counts as being processed for some more time. */
+  /** Like `done`, but the key stays in progress for another `delayMs`. */
   doneAfter(key: ObjectKey, delayMs: number): void {
     if (this.#isShutDown) return this.done(key);
     const timer = this.#clock.setTimer(delayMs, () => {

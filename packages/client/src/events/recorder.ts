@@ -54,7 +54,7 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
       try {
         return await send(event, verdict, name);
       } catch (error) {
-        // Any other error from the server is final, for example that the namespace is being deleted.
+        // Retry with a new name if another event has this one. Other server errors, such as a terminating namespace, are not retried.
         const isOthers = isStatus(error, 'AlreadyExists') && !mayBeCreated;
         if ((isStatus(error) && !isOthers) || attempt === SEND_ATTEMPTS_MAX) {
           log.debug('failed to record event', { reason: event.reason, err: errorMessage(error) });

@@ -156,7 +156,7 @@ test('informers are shared per resource and scope, support indexes, and replay o
   stop.abort();
 });
 
-test('with optionalGroups, a resource that is not served counts as empty until it is, unless it is in the core group', async () => {
+test('with optionalGroups, an unserved resource outside the core group counts as empty until it is served', async () => {
   const { clock, client, stop } = setUp();
   const deps = { clock, random: seededRandom(1), log: silentLogger };
   const informers = createInformerFactory(client, deps, { optionalGroups: true });

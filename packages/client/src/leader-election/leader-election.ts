@@ -19,9 +19,9 @@ import { Pace } from './pace.ts';
 const JITTER = 0.2;
 
 /**
- * Takes part until `signal` is aborted or a held lease is lost. `onStartedLeading` gets a signal that is aborted when the leadership ends;
- * `onStoppedLeading` is only called if it was lost. When the leader is asked to stop, it releases the lease, so that another instance can
- * take it immediately.
+ * Runs the election until `signal` is aborted or a held lease is lost. `onStartedLeading` gets a signal that is aborted when the leadership
+ * ends; `onStoppedLeading` is only called if it was lost. When the leader is asked to stop, it releases the lease, so that another instance
+ * can take it immediately.
  */
 export async function runLeaderElection(options: LeaderElectionOptions, signal: AbortSignal): Promise<void> {
   assert(
@@ -107,12 +107,12 @@ class Elector {
   async tryAcquireOrRenew(dueMs: number): Promise<boolean> {
     const { clock, identity, log, leaseDurationMs, renewDeadlineMs } = this.#options;
     try {
-      // While this instance is the holder, the object that it wrote last is the newest, so one small call per period is enough.
+      // While this instance holds the lease, its last write is the latest version. It can skip the read and make one small call per period.
       if (this.holder !== identity) await this.#look('0');
       const seen = this.#seen;
       const isTaken = seen !== undefined && holderOf(seen) !== identity && isHeld(seen, clock.monotonic());
       if (!isTaken) {
-        // Others count from when they see the renewal, which is later. Counting from before the write is therefore safe (LE-3).
+        // Other instances time the lease from when they see the renewal, so starting the deadline before the write is safe (LE-3).
         const deadlineMs = clock.monotonic() + this.#stretch * renewDeadlineMs;
         // A write whose response was lost may have shortened the lease.
         if (this.holder === identity) this.#deadlineMs = Math.min(this.#deadlineMs, deadlineMs);

@@ -79,7 +79,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   const slis = new HealthMetrics();
   let https: Promise<() => Promise<HttpsServer>> | undefined;
   const sockets = new Set<Socket>();
-  // The TLS server, and possibly a new certificate, are only created for the first connection. They take time during the start, and most
+  // The TLS server and any new certificate are only created on the first connection. Creating them would slow down startup, and most
   // processes never get a request.
   const port = createServer((socket) => {
     sockets.add(socket);

@@ -7,8 +7,8 @@ const CHECK_MAX_MS = 30_000;
 
 /**
  * Spreads clients over the API servers. Every client starts with the first server, because a lab starts the others later. It then moves to
- * a randomly chosen one, and returns to that one after a failover. CLIENT-2: it only moves after a separate request has shown that the
- * server is ready, so no call waits for a server that is down. `onPreferred` is called after each check that leaves the client there.
+ * a randomly chosen server, and returns to it after a failover. CLIENT-2: it only moves after a separate request has shown that the server
+ * is ready, so no call waits for a server that is down. `onPreferred` is called after each check if the client is on the chosen server.
  */
 export async function keepSpread(
   servers: Servers,

@@ -10,7 +10,7 @@ const STAGE_SWITCHES = { AllAlpha: 'ALPHA', AllBeta: 'BETA' } as const;
 /** An error for a setting that matches no gate. The message names it. */
 export class FeatureGateError extends Error {}
 
-/** Which features are on: the defaults, changed by words such as `WatchList=false` and `AllAlpha=true`. */
+/** The enabled features: the defaults, overridden by settings such as `WatchList=false` and `AllAlpha=true`. */
 export class FeatureGates {
   readonly #isOn: ReadonlyMap<string, boolean>;
 

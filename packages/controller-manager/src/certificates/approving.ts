@@ -55,7 +55,7 @@ export function approvingController(
   async function reasonForClient(request: Cached<CertificateSigningRequest>): Promise<string | undefined> {
     const requested = requestedBy(request);
     if (requested === undefined) return undefined;
-    // Renewal is checked first, because a kubelet that asks for its own name needs no permission to ask for others.
+    // Check for a renewal first, because a kubelet that renews its own certificate does not need the broader `nodeclient` permission.
     const isOwn = requested.commonName === request.spec.username;
     if (isOwn && (await mayCreate(request, 'selfnodeclient')))
       return 'Auto approving self kubelet client certificate after SubjectAccessReview.';

@@ -67,7 +67,7 @@ export function cronJobController({ client, informers, events, clock }: Controll
     } finally {
       wasUpToDate = await writeStatus(cron, own, progress);
     }
-    // CRJ-1: after a status write, its watch event causes another pass.
+    // CRJ-1: only delete finished Jobs if the status was already up to date. Otherwise the status write triggers another pass.
     if (wasUpToDate) await allOrThrow(plan.forget.map((job) => removeJob(cron, job)));
     if (plan.nextMs === undefined) return done;
     return { requeueAfterMs: Math.max(1, Math.min(WAIT_MAX_MS, plan.nextMs - clock.now())) };

@@ -159,7 +159,7 @@ export function planDaemons(
   return retryMs === Number.POSITIVE_INFINITY ? plan : { ...plan, retryMs };
 }
 
-/** Daemons beyond the one that a node should have. During an update with surge, one of each template may stay. */
+/** Returns the surplus daemon pods of a node, which should have only one. With `maxSurge`, one old and one new pod may stay. */
 function surplus(set: CachedDaemonSet, active: readonly CachedPod[], hash: string): CachedPod[] {
   const sorted = active.toSorted(byCreation);
   if ((set.spec.updateStrategy?.rollingUpdate?.maxSurge ?? 0) === 0) return sorted.slice(1);
@@ -220,7 +220,7 @@ function outdated(
   const working: CachedPod[] = [];
   for (const node of nodes) {
     const pod = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation)[0];
-    // On a node with the fit `stay`, an outdated pod is deleted too, and is not replaced.
+    // If the node's fit is `stay`, an outdated pod is still deleted, but it is not replaced.
     const fit = fitOf(set, node);
     if (fit === 'never' || (fit === 'stay' && pod === undefined)) continue;
     const isAvailable = pod !== undefined && msUntilAvailable(pod, minReadySeconds, nowMs) === 0;
@@ -243,7 +243,7 @@ export function daemonStatus(
   let nextCheckMs = Number.POSITIVE_INFINITY;
   for (const node of nodes) {
     const daemons = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation);
-    // If there are two during a surge, the ready one counts.
+    // If a node has two pods during a surge, count the ready one.
     const pod = daemons.find(isPodReady) ?? daemons[0];
     if (fitOf(set, node) !== 'run') {
       if (pod !== undefined) counts.misscheduled++;

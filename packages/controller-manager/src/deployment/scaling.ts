@@ -39,7 +39,9 @@ export function planScaling(
   if (isRolling(deployment)) scaleProportionally(deployment, fresh === undefined ? old : [...old, fresh]);
 }
 
-/** If at most one set is active, the set that gets all replicas: the active one, else the new one, else the latest old one. */
+/**
+ * Returns the set that gets all replicas: the active set, else the new set, else the latest old one. Undefined if several sets are active.
+ */
 function activeOrLatest(fresh: SetDraft | undefined, old: readonly SetDraft[]): SetDraft | undefined {
   const all = fresh === undefined ? old : [...old, fresh];
   const active = all.filter((draft) => draft.replicas > 0);

@@ -73,7 +73,7 @@ function conditionsWith(verdict: typeof SUFFICIENT, { metadata, status }: Cached
   return setCondition<Condition>(old, { type: 'DisruptionAllowed', ...verdict, ...seen }, now);
 }
 
-/** Evictions that the API server has allowed and that the pods do not show yet. */
+/** Evictions that the API server has allowed, but whose pods are not yet marked for deletion. */
 function stillDisrupted(
   budget: CachedBudget,
   pods: readonly CachedPod[],

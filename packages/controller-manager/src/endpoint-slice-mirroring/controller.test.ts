@@ -63,7 +63,7 @@ test('EPM-1 Endpoints are not mirrored if the Service has a selector or their wr
   }
 });
 
-test('the remaining Endpoints of a Service whose selector is removed are mirrored', async (t) => {
+test("when a Service's selector is removed, its remaining Endpoints are mirrored", async (t) => {
   const { client, quiet, stop } = await start(
     { app: 'web' },
     { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' },

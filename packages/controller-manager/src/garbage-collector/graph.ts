@@ -70,7 +70,7 @@ export class OwnerGraph {
     }
     const look = new Set<string>();
     if (node.owners.length > 0 || node.state !== 'live') look.add(node.uid);
-    // An owner may have waited for this object.
+    // An owner in foreground deletion may have been waiting for this object.
     for (const { uid } of old?.owners ?? [])
       if (this.#nodes.get(uid)?.state === 'waits-for-dependents') look.add(uid);
     if (node.state === 'waits-for-dependents')

@@ -64,7 +64,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     watch(enqueue) {
       enqueueSelf(jobs, enqueue);
       ownedPods.watch(enqueue);
-      // Removes the finalizer from pods that remain after their job was deleted, because otherwise it would stay for ever.
+      // Queues pods that outlive their Job, so that their finalizer is removed. Otherwise it would stay forever.
       const wakeOrphan = (pod: CachedPod) => {
         if (isTracked(pod) && jobOf(pod) === undefined) enqueue(ORPHAN + objectKey(pod));
       };

@@ -102,7 +102,7 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const isRemoved = new Set(remove);
   const busy = new Set([...(indexes ?? []), ...(lost ?? []), ...active.map(indexOf)]);
   const last = lost === undefined ? new Map<number, CachedPod>() : lastFailures(job, tracked, busy);
-  // If only finished pods are replaced, a terminating pod still counts.
+  // If pods are only replaced once they have finished, a terminating pod still takes up one of the Job's slots.
   const held = active.length + (replacesOnlyEnded(job) ? terminatingPods.length : 0);
   const missing = remove.length > 0 ? 0 : Math.min(PODS_PER_PASS_MAX, Math.max(0, wanted - held));
   if (replacesOnlyEnded(job)) for (const pod of terminatingPods) busy.add(indexOf(pod));

@@ -53,7 +53,9 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
         await finalize(namespace);
         return done;
       }
-      log.info('content remains', { remaining: report.remaining.map(({ resource }) => resource) });
+      log.info('waiting for namespace content to be deleted', {
+        remaining: report.remaining.map(({ resource }) => resource),
+      });
       const status = deletionStatus(namespace, report, rfc3339(clock.now()));
       if (!semanticEqual(namespace.status, status))
         await client.updateStatus(Namespace, { ...namespace, status });

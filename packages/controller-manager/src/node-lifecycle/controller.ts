@@ -148,7 +148,10 @@ export function nodeLifecycleController(
     return { requeueAfterMs: Math.max(1, Math.min(nextMs, waitMs ?? Number.POSITIVE_INFINITY)) };
   }
 
-  /** Such a node has finished starting, so a new leader need not give it the start-up grace period (NL-1). */
+  /**
+   * A node that has renewed its lease since this process started is already running, so a new leader need not give it the startup grace
+   * period (NL-1).
+   */
   function hasRenewedSinceProcessStart(name: string): boolean {
     const renewedMs = Date.parse(leases.get(`${LEASE_NAMESPACE}/${name}`)?.spec.renewTime ?? '');
     // A time in the future comes from a clock that is ahead, and proves nothing.

@@ -15,7 +15,8 @@ const PAUSES_PER_GRACE = 3;
 /** A node counts as recently alive for up to this many times its longest pause. */
 const PAUSES_WHILE_ALIVE = 1.5;
 /**
- * Between two renewals, a kubelet does about as much work as ten of this process's requests, on the same machine and with the same servers.
+ * Estimates the pause between lease renewals from request latency: in that time, a kubelet on the same machine does about as much work as
+ * ten of this process's requests.
  */
 const REQUESTS_PER_PAUSE = 10;
 /** A pause is remembered for at least this time, and for at most twice as long. */
@@ -175,8 +176,8 @@ export class NodeHeartbeats {
 }
 
 /**
- * Tracks the request latency that was reached on two separate occasions. A slow machine is slow repeatedly, while a single slow
- * response proves nothing. The latest request counts on its own only until there has been time for another one.
+ * Tracks the highest request latency that has occurred at least twice. A slow machine is slow repeatedly, while a single slow response
+ * proves nothing. The latest request also counts by itself, but only until there has been time for another one.
  */
 class RepeatedWaits {
   readonly #newestCountsMs: number;

@@ -24,8 +24,8 @@ export function zoneOf(node: CachedNode): string {
 }
 
 /**
- * The state of each zone. `isRecentlyAlive` tells whether a node that is still Ready by its conditions has been seen recently. If many
- * nodes become silent at once, this must be known before the first one is judged.
+ * Returns the state of each zone. `isRecentlyAlive` tells whether a node that is still marked Ready has sent a recent heartbeat. This
+ * detects that many nodes have gone silent at once before the first of them is marked Unknown.
  */
 export function zonesOf(
   nodes: readonly CachedNode[],

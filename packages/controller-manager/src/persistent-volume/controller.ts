@@ -149,7 +149,7 @@ export function persistentVolumeBinder(
         return done;
       case 'lose': {
         if (claim.status?.phase === 'Lost') return done;
-        // These fields describe the volume, which the claim no longer has.
+        // Drop the status fields that describe the volume, because the claim has lost its volume.
         const {
           accessModes: _,
           capacity: __,

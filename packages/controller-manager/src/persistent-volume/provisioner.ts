@@ -96,7 +96,9 @@ export function volumeFor(
   };
 }
 
-/** The entry for `REMOVE_FOLDERS`, and the host name of the node that has the folder; undefined for any node. */
+/**
+ * Returns the entry for `REMOVE_FOLDERS` and the host name of the node that has the folder. The host name is undefined for a shared folder.
+ */
 export function folderOf(
   volume: CachedVolume,
 ): { readonly entry: string; readonly hostname?: string } | undefined {

@@ -1,6 +1,6 @@
 /**
  * Pod garbage collector — deletes pods whose node is gone, that were deleted before they had a node, or that ended long ago.
- * Reads: pods, nodes (cache; a missing node is asked for live).
+ * Reads: pods, nodes (cache; a missing node is confirmed with the API server).
  * Writes: pods/status, pod deletions without grace.
  * Invariants
  *   PGC-1  a pod only counts as orphaned if the API server itself has confirmed that its node does not exist

@@ -43,7 +43,10 @@ export function planReplicas(
   // #endregion
 }
 
-/** A pass at most doubles a set, because the status is written once per pass, and the growth of a large set should be visible. */
+/**
+ * One pass creates at most as many pods as are active (but up to 100 for a small set). The status is written once per pass, so this keeps
+ * the progress of a large set visible.
+ */
 function createMax(activeCount: number): number {
   return Math.min(Math.max(100, activeCount), BURST_PODS_MAX);
 }

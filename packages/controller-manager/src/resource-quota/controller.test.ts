@@ -41,7 +41,7 @@ test('RQ-1 a quota reports its usage, which drops when pods terminate or objects
   assert.deepEqual(used(), { pods: '1', 'requests.memory': '1Gi', 'count/configmaps': '0' });
 });
 
-test('a pod that is admitted before a new quota has a status, and stored after the first count, is counted by a recount', async (t) => {
+test('a recount includes a pod that was admitted before the quota had a status and stored after the first count', async (t) => {
   const signal = new AbortController();
   const { client, pass, stop } = await startHarness((deps) => [resourceQuotaController(deps, signal.signal)]);
   t.after(() => {

@@ -34,7 +34,10 @@ const COLLECT_MS = 200;
 const RESYNC_MS = 300_000;
 /** How soon a quota notices that a resource which it counts has become available. */
 const REDISCOVER_MS = 30_000;
-/** An object that was admitted before the status had a limit is not charged, and may be stored only after the count. */
+/**
+ * Recount after this delay, because an object admitted before the status had a limit is not charged, and may be stored after the first
+ * count.
+ */
 const RECOUNT_MS = 1000;
 
 export function resourceQuotaController(deps: ControllerDeps, signal: AbortSignal): ControllerSpec {

@@ -1,7 +1,7 @@
 /**
  * Tokens controller — fills Secrets of type kubernetes.io/service-account-token with a signed token, and removes those whose service
  * account is gone. (Pods do not need them, because the kubelet gives them bound tokens.)
- * Reads: such secrets, serviceaccounts (cache; a missing account is asked for live). Writes: secrets.
+ * Reads: such secrets, serviceaccounts (cache; a missing account is confirmed with the API server). Writes: secrets.
  */
 import { Secret, ServiceAccount } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';

@@ -66,8 +66,8 @@ function byUid(a: CachedPod, b: CachedPod): number {
 }
 
 /**
- * Younger pods come first, but only if their ages differ by a power of two (`LogarithmicScaleDown`). This spreads the choice. Undefined if
- * the ages differ by less.
+ * Sorts younger pods first, comparing ages on a logarithmic scale (`LogarithmicScaleDown`) so that deletions are spread out. Returns
+ * undefined if both ages fall into the same power-of-two bucket.
  */
 function compareAges(sinceA: number, sinceB: number, nowMs: number): number | undefined {
   if (sinceA === sinceB) return 0;

@@ -66,8 +66,7 @@ export class OwnedPods<O extends KubeObject> {
   }
 
   /**
-   * To be called before `claim`. Otherwise a pod that arrives between the two calls would be missing in the list although its expectation
-   * is met.
+   * Call this before `claim`. Otherwise a pod that arrives between the two calls would meet its expectation but be missing from the list.
    */
   areMet(owner: Cached<O>): boolean {
     return this.#expectations.areMet(uidOf(owner));

@@ -16,7 +16,7 @@ export async function setPodCondition(
 ): Promise<void> {
   const old = getCondition(pod.status?.conditions, condition.type);
   const lastTransitionTime = transitionTime(old, condition.status, nowText);
-  // `Ready` is the kubelet's condition, and keeps the generation that the kubelet has seen.
+  // The kubelet owns the `Ready` condition, so leave its `observedGeneration` unchanged.
   const observed = condition.type === 'Ready' ? {} : { observedGeneration: pod.metadata.generation };
   const patch = {
     metadata: { uid: pod.metadata.uid },

@@ -3,8 +3,8 @@
  * Reads: nodes, pods (cache). Writes: pods/status (DisruptionTarget), pod deletions.
  * Invariants
  *   TE-1  a pod is deleted only while its node, as last seen, has a taint that its tolerations do not cover
- *   TE-2  tolerationSeconds are counted by this process's own clock, from when it first saw pod and taint together: a restart
- *         starts them again
+ *   TE-2  tolerationSeconds are counted by this process's own clock, from when it first saw both the pod and the taint;
+ *         a restart resets the countdown
  */
 import { isTerminating, Node, objectKey, Pod, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey } from '@kubelab/client';

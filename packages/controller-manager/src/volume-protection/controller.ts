@@ -1,7 +1,7 @@
 /**
  * Protection of volumes and claims in use — a claim that is deleted stays until no pod uses it, a volume until no claim is bound to it. The
  * finalizers are added by the API server's admission and removed here.
- * Reads: persistentvolumeclaims, persistentvolumes, pods (cache; pods are asked for live before a claim goes).
+ * Reads: persistentvolumeclaims, persistentvolumes, pods (cache; pods are listed from the API server before a claim is released).
  * Writes: finalizers of persistentvolumeclaims, persistentvolumes, volumeattributesclasses.
  */
 import {

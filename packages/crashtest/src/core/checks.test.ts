@@ -165,7 +165,7 @@ test('objects derived by built-in controllers are not compared', () => {
   assert.deepEqual(messages(derived, withTls), []);
 });
 
-test('for an unfinished workload, only the omissions before its next step are reported', () => {
+test('for an unfinished workload, only changes that are missing before its next step are reported', () => {
   const usual: Story = (run) =>
     withBoth(run).put('other', 'Database/next').put('operator', 'Secret/next-tls');
   const symptoms = compareUnfinished(baselineOf(usual), withTls(new RunBuilder('z')).build());
@@ -175,7 +175,7 @@ test('for an unfinished workload, only the omissions before its next step are re
   );
 });
 
-test('undisturbed runs that end with different objects disagree', () => {
+test('runs without faults that end with different objects are reported as inconsistent', () => {
   assert.deepEqual(disagreements(baselineOf(withBoth)), []);
   assert.deepEqual(
     disagreements(baselineOf((run) => (run.seed === 'bbbbb' ? withTls(run) : withBoth(run)))),

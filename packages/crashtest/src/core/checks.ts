@@ -158,7 +158,7 @@ function churn(outcomes: readonly Outcome[], trial: Outcome, object: string): Sy
   return { type: 'recreated', object, expected: String(expected), actual: String(actual), message };
 }
 
-/** A value that varies between undisturbed runs is not compared, but its presence is, unless that varies too. */
+/** If a value varies between undisturbed runs, only its presence is compared, unless that varies too. */
 function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom[] {
   const [usual, fields] = [outcomes.map((outcome) => outcome.fields(object)), trial.fields(object)];
   const paths = new Set([...(usual[0]?.keys() ?? []), ...fields.keys()]);

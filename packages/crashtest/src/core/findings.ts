@@ -1,4 +1,4 @@
-/** Decides whether symptoms repeat, and which trials have one cause. */
+/** Decides whether symptoms are reproducible, and which trials have the same cause. */
 import type { Symptom } from './checks.ts';
 import { type Fault, faultText } from './faults/index.ts';
 import { keyOfMoment } from './run.ts';
@@ -21,11 +21,11 @@ export function keyOfSymptom({ type, object = '', field = '' }: Symptom): string
   return `${type} ${object} ${field}`;
 }
 
-/** The symptoms of the second run that the first had too. */
+/** The symptoms that occurred in both runs. */
 export function repeated(first: readonly Symptom[], second: readonly Symptom[]): Symptom[] {
   const keys = new Set(first.map(keyOfSymptom));
   const common = second.filter((symptom) => keys.has(keyOfSymptom(symptom)));
-  // A workload that was stopped early has other symptoms than one that had the time to fail.
+  // A workload that was stopped early has different symptoms from one that ran long enough to fail.
   return common.some(({ type }) => type === 'workload-failed') ? [...second] : common;
 }
 

@@ -34,7 +34,7 @@ test('a kind can have any name that kubectl accepts', () => {
   }
 });
 
-test('a name matches once its kind is installed, even after a reset removes the kind', () => {
+test('an ignored kind name matches once the kind is installed, and still matches after a reset removes the kind', () => {
   let installed: DiscoveredResource[] = [];
   const ignores = ignoring(['netpol'], () => installed);
   const results = [[], resources, []].map((each) => ((installed = each), ignores('NetworkPolicy', '')));

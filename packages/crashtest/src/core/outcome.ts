@@ -87,7 +87,7 @@ export class Outcome {
     return fields;
   }
 
-  /** How often an object with this id was created or deleted, apart from the short-lived ones that no operator can avoid. */
+  /** How often an object with this id was created or deleted, excluding short-lived objects that no operator can avoid creating. */
   times(id: string, action: 'create' | 'delete'): number {
     const steps = this.stepsOf(id);
     const unavoidable = new Set(

@@ -19,7 +19,7 @@ const planOf = (reads: Read[], own = story) => planTrials(baselineOf(own, { read
 const typesOf = (reads: Read[], own = story) =>
   [...new Set(planOf(reads, own).faults.map(({ type }) => type))].sort();
 
-test('each write that changes more than a timestamp gets a crash, starting between related writes', () => {
+test('a crash is planned after each write that changes more than a timestamp, with crashes between related writes first', () => {
   const { faults } = planOf([]);
   assert.deepEqual(faults.filter(({ type }) => type === 'crash').map(faultText), [
     'Killed after creating Secret db-tls.',
@@ -39,7 +39,7 @@ test('only applicable faults are planned, and the notes list the others', () => 
   );
 });
 
-test('an operator with a webhook gets no downtime, unless the webhook fails open', () => {
+test('no downtime is planned for an operator with a webhook, unless the webhook fails open', () => {
   const hooked =
     (failurePolicy: string): Story =>
     (run) =>
@@ -48,7 +48,7 @@ test('an operator with a webhook gets no downtime, unless the webhook fails open
   assert.ok(typesOf(['watch databases'], hooked('Ignore')).includes('downtime'));
 });
 
-test('a missed change lasts until the change that overwrites it', () => {
+test('to make the operator miss a change, its downtime lasts until a later change overwrites it', () => {
   const texts = planOf(['watch databases']).faults.map(faultText);
   assert.ok(texts.includes('Was down during the creation of Database db and the deletion of Database db.'));
 });

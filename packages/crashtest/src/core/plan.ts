@@ -22,11 +22,11 @@ const PENALTY = {
   externalCreation: 2,
   /** A change that is not a step of the workload, such as the work of a built-in controller. */
   sideEffect: 3,
-  /** The same, if it only updates the status of a derived object such as a Pod. */
+  /** Like `sideEffect`, for a change that only updates the status of a derived object such as a Pod. */
   derivedStatus: 5,
-  /** Added for each earlier trial that does the same to a similar object. */
+  /** Added for each earlier trial that injects the same fault at a similar object. */
   similarTrial: 2,
-  /** Some undisturbed runs do not have the change, so the trial may never reach it. */
+  /** The change does not occur in every undisturbed run, so the trial may never reach it. */
   unstableChange: 6,
 };
 

@@ -32,14 +32,14 @@ export interface Run {
   readonly reads: ReadonlySet<Read>;
   /** When the workload started and ended. */
   readonly workloadMs: readonly [number, number];
-  /** When the operator had an old view, if it had one. */
+  /** The period during which the operator saw stale data, if any. */
   readonly staleMs?: readonly [number, number] | undefined;
 }
 
 /** `delete` starts a deletion. If finalizers or a grace period delay it, `finalize` completes it. */
 export type Action = 'create' | 'update' | 'delete' | 'finalize';
 
-/** Identifies a change across runs. The order of changes varies between runs, so it is only counted among equal changes. */
+/** Identifies a change across runs. The order of changes varies between runs, so a change is only numbered among identical ones. */
 export interface Moment {
   readonly action: Action;
   readonly resource: string;

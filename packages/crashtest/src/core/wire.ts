@@ -1,4 +1,4 @@
-/** Reads as much of the Kubernetes API's requests and responses as the faults need, in JSON and in protobuf. */
+/** Parses the parts of Kubernetes API requests and responses that the faults need, in JSON and in protobuf. */
 import { type ObjectMeta, qualifiedResource } from '@kubelab/api';
 import { metadataOfProtobuf, objectOfProtobuf } from '@kubelab/api/server';
 import { attempt } from '@kubelab/component-base';
@@ -94,7 +94,7 @@ export function preconditionOf({ method }: ApiRequest, body: Buffer): string | u
   return version || undefined;
 }
 
-/** Splits off the complete events of a watch: lines of JSON, or protobuf messages that follow their length. */
+/** Splits off the complete events of a watch: lines of JSON, or length-prefixed protobuf messages. */
 export function splitFrames(bytes: Buffer, isProtobuf: boolean): { frames: Buffer[]; rest: Buffer } {
   const frames: Buffer[] = [];
   for (let rest = bytes; ; ) {

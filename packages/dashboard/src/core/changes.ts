@@ -1,7 +1,7 @@
 import { differences } from '@kubelab/inspect/differences';
 import { keyOf, type Meta } from '@kubelab/inspect/objects';
 
-/** The difference of an object between two moments. */
+/** How an object differs between two points in time. */
 export interface Change {
   readonly what: 'added' | 'removed' | 'changed';
   readonly metadata: Meta;

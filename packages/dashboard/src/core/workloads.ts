@@ -2,7 +2,7 @@ import { controllerOf } from '@kubelab/api/owners';
 import type { Meta, PodLike } from '@kubelab/inspect/objects';
 import { podState } from './pod-state.ts';
 
-/** The workload to which a user would say that a pod belongs: the Deployment, not its ReplicaSet. */
+/** A pod's workload as a user thinks of it: the Deployment, not its ReplicaSet. */
 export interface Workload {
   /** `Deployment default/web` */
   readonly key: string;

@@ -12,8 +12,8 @@ export type ControlAccess =
   | { readonly type: 'refused'; readonly code: 401 | 403; readonly message: string };
 
 /**
- * Authorizes a user's token for the control service, which itself only sees the dashboard's identity. DASH-4: the control service
- * shows a user only what that user may list, and acts only for administrators.
+ * Authorizes a user's token for the control service, which itself only sees the dashboard's identity.
+ * DASH-4: the control service shows a user only what that user may list, and only lets administrators perform actions.
  */
 export async function controlAccess(
   api: Api,

@@ -41,7 +41,7 @@ const LOGIN_BYTES_MAX = 8192;
 export function createDashboardServer(deps: ServeDeps): Server {
   const { secret, api, control, site, clock, log } = deps;
   const tutor = new TutorLink();
-  // A browser sends the cookies of everything that has ever run on localhost.
+  // A browser sends the cookies of every application that has ever run on localhost.
   const server = http.createServer(
     { ...IDLE_CONNECTION, maxHeaderSize: HEADER_BYTES_MAX },
     (request, response) => {
@@ -214,7 +214,7 @@ function sendJson(response: ServerResponse, body: object): void {
   response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' }).end(text);
 }
 
-/** Cookies do not depend on the port, so the dashboard of each lab on this machine uses a name of its own. */
+/** Cookies are shared across ports, so each lab's dashboard on this machine uses its own cookie name. */
 function cookieName({ headers }: IncomingMessage): string {
   return `kubelab-${/:(\d+)$/.exec(headers.host ?? '')?.[1] ?? '80'}`;
 }

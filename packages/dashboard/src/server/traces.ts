@@ -17,7 +17,7 @@ const REFUSALS: Readonly<Record<number, string>> = {
 
 type StoreMember = Member & { readonly store?: { readonly appliedIndex: number } };
 
-/** The steps of all API servers as the visitor may see them, with the Raft index of each write. */
+/** The steps from all API servers that the visitor is allowed to see, with the Raft index of each write. */
 export async function gatherTraces(
   api: Api,
   control: Control | undefined,

@@ -49,7 +49,7 @@ export function compressNames(message: Uint8Array): Uint8Array {
   return out.subarray(0, written);
 }
 
-/** The labels from this offset to the name's end as one text, and the offset after the name. */
+/** Returns the labels from this offset to the end of the name as one string, and the offset after the name. */
 function nameKey(message: Uint8Array, start: number): { key: string; next: number } {
   let next = start;
   while ((message[next] ?? 0) !== 0) next += 1 + (message[next] ?? 0);

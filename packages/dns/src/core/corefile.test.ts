@@ -42,7 +42,7 @@ test('an empty or truncated Corefile is parsed without errors', () => {
   assert.deepEqual(serversFor(parseCorefile('.:53 {\r\n  forward . 192.0.2.1'), 'a.b'), ['192.0.2.1']);
 });
 
-test('options, logging and changes to what the server always does are reported', () => {
+test('unsupported options, logging and attempts to change built-in behaviour are reported', () => {
   const usual = COREFILE.replace('rewrite name a b', '');
   const notices = (from: string, to: string) =>
     parseCorefile(usual.replace(from, to), 'cluster.local').notices;

@@ -39,7 +39,7 @@ interface Line {
   readonly block: readonly Line[];
 }
 
-/** With `clusterDomain`, the notices also say where the file contradicts what the server always does. */
+/** If `clusterDomain` is given, the notices also report settings that conflict with the server's built-in behaviour. */
 export function parseCorefile(text: string, clusterDomain?: string): NamesConfig {
   const hosts = new Map<string, string[]>();
   const forwards = new Map<string, readonly string[]>();

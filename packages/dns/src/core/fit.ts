@@ -7,8 +7,8 @@ const UDP_BYTES = 512;
 const EDNS_BYTES = 1232;
 
 /**
- * Encodes an answer. If it does not fit into a datagram, its additional records are left out, then its last answers. The flag "truncated"
- * makes resolvers repeat the query over TCP, and resolvers that do not support it (musl before 1.2.4) still get the addresses that fit.
+ * Encodes an answer. If it does not fit into a datagram, its additional records are left out, then its last answers. The "truncated" flag
+ * makes resolvers repeat the query over TCP. Resolvers without TCP support (musl before 1.2.4) still get the addresses that fit.
  */
 export function encodeAnswer(packet: Packet, query: Packet, transport: 'udp' | 'tcp'): Uint8Array {
   const edns = query.additionals?.find(({ type }) => type === 'OPT');

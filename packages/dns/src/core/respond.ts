@@ -85,7 +85,7 @@ function reply(query: Packet, code: number, answers: readonly DnsRecord[] = []):
   };
 }
 
-/** The record that limits how long a negative answer may be cached. It is the same time as for other answers. */
+/** The SOA record, which limits how long a negative answer may be cached. It has the same TTL as other answers. */
 function startOfAuthority({ domain, ttl }: ZoneOptions): NonNullable<Packet['authorities']>[number] {
   return {
     type: 'SOA',

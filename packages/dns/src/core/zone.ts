@@ -154,7 +154,7 @@ function answerPorts(
         protocol: (port.protocol ?? 'TCP').toLowerCase(),
       }));
   const asked = targets.filter(isAsked);
-  // An endpoint with two addresses is one target.
+  // An endpoint with two addresses counts as a single SRV target.
   const places = new Map(asked.map(({ host, port }) => [`${host}:${port}`, { host, port }]));
   if (asked.length === 0) return UNKNOWN;
   if (type !== 'SRV') return records([]);

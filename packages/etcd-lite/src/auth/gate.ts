@@ -109,7 +109,7 @@ export class AuthGate {
     }
   }
 
-  /** The user for the member's own proposals while auth is on. */
+  /** The user that the member's own proposals run as while auth is enabled. */
   asRoot(): AuthInfo | null {
     return this.isEnabled ? { username: ROOT, authRevision: this.store.revision } : null;
   }
@@ -153,7 +153,7 @@ export class AuthGate {
     if (change.disable !== null) tokens.forgetAll?.();
   }
 
-  /** The state was replaced, and it is unknown which passwords have changed in the meantime. */
+  /** Called after the state was replaced by a snapshot, when it is unknown which passwords have changed. */
   restored(): void {
     this.#options.tokens.forgetAll?.();
   }

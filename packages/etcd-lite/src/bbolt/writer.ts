@@ -26,9 +26,9 @@ export interface BucketSource {
 /** All nodes of one level of a tree. Level 0 has the leaves. */
 interface Level {
   readonly isLeaf: boolean;
-  /** For each node the index of its first child (an entry, or a node of the level below), and at the end the number of all children. */
+  /** The index of each node's first child (an entry, or a node of the level below), followed by the total number of children. */
   readonly starts: readonly number[];
-  /** For each node the id of its first page, and at the end the first id after this level. */
+  /** The id of each node's first page, followed by the first page id after this level. */
   readonly pages: readonly number[];
 }
 

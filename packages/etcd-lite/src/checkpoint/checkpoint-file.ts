@@ -56,10 +56,7 @@ export async function listCheckpoints(disk: Disk, folder: string): Promise<Check
     .sort((a, b) => b.index - a.index || b.term - a.term);
 }
 
-/**
- * Bytes between two syncs. More would pile up in the page cache, and the log's small writes would have to wait behind
- * them.
- */
+/** The number of bytes written between syncs. With more, data would pile up in the page cache and delay the log's small writes. */
 const SYNCED_AT_ONCE_BYTES = 4 * 1024 * 1024;
 
 /** Writes records to a temporary file; `publish` makes it the checkpoint, durably. */

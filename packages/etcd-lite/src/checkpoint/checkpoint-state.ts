@@ -19,8 +19,7 @@ const RECORD_BYTES = 256 * 1024;
 /**
  * Generates the records of a checkpoint of the current state. The state may keep changing while they are consumed.
  * Invariants
- *   CKPT-1  a checkpoint is the state after exactly its index: later versions are left out, earlier ones kept
- *           until it is written
+ *   CKPT-1  a checkpoint is the exact state at its index: later versions are omitted, and earlier ones are kept until it is written
  */
 export function stateRecords(
   state: State,
@@ -107,7 +106,7 @@ export async function readState(
   }
   assert(header !== undefined, 'CKPT-1', 'a checkpoint without header');
   const store = restoring.finish(header.revision, header.compactRevision);
-  // LEASE-1: a lease only has the keys whose newest version names it.
+  // LEASE-1: a key is attached to a lease only if its newest version refers to that lease.
   for (const version of leased)
     if (version.history.latest === version) lessor.attach(version.history.text, version.lease);
   return {

@@ -29,7 +29,7 @@ const TABLE = {
   timeout: [StatusCode.UNAVAILABLE, 'request timed out'],
   timeoutLeaderFail: [StatusCode.UNAVAILABLE, 'request timed out, possibly due to previous leader failure'],
   badLeaderTransferee: [StatusCode.FAILED_PRECONDITION, 'bad leader transferee'],
-  // As in etcd 3.5, whose clients only try the next endpoint for this code.
+  // This uses the same code as etcd 3.5, whose clients try the next endpoint only when they get this code.
   learnerNotSupported: [StatusCode.UNAVAILABLE, 'rpc not supported for learner'],
   corrupt: [StatusCode.DATA_LOSS, 'corrupt cluster'],
   unhealthy: [StatusCode.UNAVAILABLE, 'unhealthy cluster'],

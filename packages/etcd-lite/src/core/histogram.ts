@@ -2,7 +2,7 @@
 export class Histogram {
   /** Upper bounds in ascending order. */
   readonly bounds: readonly number[];
-  /** Number of observations in each bucket, without those of smaller buckets. The last bucket has those beyond all bounds. */
+  /** The number of observations in each bucket (not cumulative). The last bucket counts those above the highest bound. */
   readonly counts: number[];
   sum = 0;
 

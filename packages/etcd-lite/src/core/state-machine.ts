@@ -133,7 +133,7 @@ export class StateMachine {
     return { alarms: cleared === undefined ? [] : [cleared] };
   }
 
-  /** While the store is full only deletions and compactions are allowed, and while it is corrupt nothing is. */
+  /** While the store is full, only deletions and compactions are allowed. While it is corrupt, all requests are rejected. */
   #refuseByAlarm(request: InternalRequest): void {
     if (this.state.alarms.size === 0 || request.alarm !== null) return;
     if (this.hasAlarm(AlarmType.CORRUPT)) {

@@ -31,7 +31,10 @@ export async function checkBootstrap(
   throw new ConfigError(advertisingProblem(flags.name, expected, advertised));
 }
 
-/** How a member's advertised peer URLs differ from those in --initial-cluster: etcd's `advertiseMatchesCluster`, without the DNS. */
+/**
+ * Describes how a member's advertised peer URLs differ from those in --initial-cluster. This is etcd's `advertiseMatchesCluster`, without
+ * DNS lookups.
+ */
 export function advertisingProblem(
   name: string,
   expected: readonly string[],
@@ -46,7 +49,7 @@ export function advertisingProblem(
   return `--initial-advertise-peer-urls has ${unknown.join(',')} but missing from --initial-cluster=${named(expected)}`;
 }
 
-/** Replaces host names by addresses. A name that cannot be resolved stays. */
+/** Replaces host names with addresses. A name that cannot be resolved is left unchanged. */
 async function resolved(urls: readonly string[], resolve: Resolve): Promise<string[]> {
   const found = urls.map(async (url) => {
     const host = hostOf(url);

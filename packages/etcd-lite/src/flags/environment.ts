@@ -12,7 +12,8 @@ export function variableOf(flag: string): string {
 
 /**
  * Reads the flags in `ETCD_…` variables, as etcd's `SetFlagsFromEnv` does. An empty variable is ignored, an unknown one causes a warning,
- * and one whose flag is given too is rejected, because it is unclear which of them is meant. @throws ConfigError
+ * and one whose flag is also set is rejected as ambiguous.
+ * @throws ConfigError
  */
 export function readEnvironment(
   specs: FlagSpecs,

@@ -40,7 +40,7 @@ export class CallCounts {
     return message;
   }
 
-  /** `prefixBytes` is the size of gRPC's flag and length, if the message has them already. */
+  /** `prefixBytes` is the size of gRPC's prefix (flag and length), if the message already includes it. */
   sends<T extends Uint8Array>(message: T, prefixBytes = 0): T {
     this.sent++;
     this.sentBytes += message.length - prefixBytes;

@@ -21,8 +21,8 @@ import {
 
 /**
  * Reads the state from an etcd database, without the members, because a restored cluster has new ones. A `bumpRevision` > 0 is added to the
- * revision, and everything before is compacted, so that clients which have seen later revisions than the database has have to relist.
- * Throws `DatabaseDamagedError` for anything that etcd would not have written.
+ * revision, and everything before is compacted, so that clients that have seen a later revision than the database's must relist. Throws
+ * `DatabaseDamagedError` for anything that etcd would not have written.
  */
 export async function importState(database: DatabaseReader, bumpRevision = 0): Promise<State> {
   const meta = await small(database, BUCKETS.meta);
@@ -125,8 +125,8 @@ function isCount(value: number): boolean {
 const EMPTY = new Uint8Array(0);
 
 /**
- * etcd allows a transaction to write a key that an open-ended deletion in it also deletes. That makes two versions with one revision, of
- * which only the last can ever be read.
+ * etcd allows a transaction to write a key that an open-ended deletion in it also deletes. This creates two versions with the same
+ * revision, and only the last one can ever be read.
  */
 function lastOfEachRevision(versions: readonly VersionRecord[]): VersionRecord[] {
   const last = new Map<string, VersionRecord>();

@@ -288,7 +288,7 @@ describe('HashKV', () => {
     assert.equal(hashOf(state, 10), 258605079);
   });
 
-  test('ignores versions that were compacted, or replaced by the requested revision', () => {
+  test('ignores versions that were compacted, or superseded as of the requested revision', () => {
     const one = newState();
     const other = newState();
     for (const state of [one, other]) {

@@ -15,7 +15,7 @@ export interface SnapshotFile {
 }
 
 const HASH_BYTES = 32;
-/** Page sizes are multiples of this, so a file with 32 bytes more ends with a checksum. */
+/** Page sizes are multiples of this, so a file that is 32 bytes longer than such a multiple ends with a checksum. */
 const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 

@@ -162,7 +162,7 @@ export function authGuard({ auth }: Member): Guard {
   };
 }
 
-/** The permissions of the root role, whatever was granted to it. */
+/** The root role has all permissions, regardless of what was granted to it. */
 const EVERYTHING = {
   permType: PermissionType.READWRITE,
   key: new Uint8Array(),

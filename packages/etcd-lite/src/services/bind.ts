@@ -45,7 +45,7 @@ export function bindServices(
 
   /** Checks for every call. */
   const always: Guard[] = [apiVersionGuard, learnerGuard(member), authGuard(member)];
-  /** With the metadata `hasleader`, a client asks for an error immediately if there is no leader. */
+  /** A client sets the `hasleader` metadata to get an immediate error if there is no leader. */
   const leaderGuard: Guard = (_request, call) => {
     if (needsLeader(call) && member.leadership.leader === undefined) throw new EtcdError('noLeader');
   };

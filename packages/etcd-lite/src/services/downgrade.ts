@@ -5,7 +5,7 @@ import type { Member } from '../shell/member.ts';
 import { header } from './header.ts';
 import { CLUSTER_VERSION } from './maintenance.ts';
 
-/** The API is that of 3.5, and etcd goes back one minor version at a time. */
+/** etcd-lite implements the 3.5 API, and etcd only downgrades one minor version at a time. */
 const TARGET_VERSION = '3.4';
 
 /**

@@ -25,7 +25,7 @@ interface OpenWatch extends Watcher {
 }
 
 const NO_WATCH_ID = -1;
-/** Requests of a stream that may wait until the caller is identified. Further ones are rejected. */
+/** The number of requests on a stream that may be queued while the caller is being identified. Further ones are rejected. */
 const WAITING_MAX = 1000;
 
 /** The number of watches that catch up per event loop iteration. Resuming 10,000 at once would delay all other clients by 0.4 s. */
@@ -37,7 +37,7 @@ export class WatchSession implements WatchSink {
   readonly #output: WatchOutput;
   readonly #progressIntervalMs: number;
   readonly #call: Credentials | undefined;
-  /** Requests that wait until the caller of an earlier one is identified. */
+  /** Requests that are queued while the caller of an earlier request is being identified. */
   readonly #waiting: WatchRequest[] = [];
   readonly #watches = new Map<number, OpenWatch>();
   readonly #behind = new Set<OpenWatch>();
@@ -220,7 +220,7 @@ export class WatchSession implements WatchSink {
       this.#send({ header: header(this.#member), watchId: NO_WATCH_ID });
   }
 
-  /** A progress notification for a revision before a watch's start would move its client back in time. */
+  /** A progress notification for a revision before the watch's start revision would make the client resume too early. */
   #hasBegun({ startRevision }: OpenWatch): boolean {
     return startRevision <= this.#member.machine.store.revision;
   }

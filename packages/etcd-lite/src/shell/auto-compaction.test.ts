@@ -41,7 +41,7 @@ class World {
 }
 
 suite('automatic compaction', () => {
-  test('a stop during a compaction leaves no timer', async () => {
+  test('stopping during a compaction leaves no pending timer', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     world.onCompact = () => world.compaction.stop();
     await world.minutes(30);
@@ -49,7 +49,7 @@ suite('automatic compaction', () => {
     assert.equal(world.clock.pendingTimers, 0);
   });
 
-  test('stopping during a compaction leaves no timer running', async () => {
+  test('stopping after several compactions leaves no pending timer', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     await world.minutes(9);
     assert.deepEqual(world.compacted, []);

@@ -18,11 +18,11 @@ export interface CorruptionCheckOptions {
   readonly own: (revision: number) => Promise<MemberHash>;
   /** Raft ids of the other members. */
   readonly others: () => readonly string[];
-  /** Rejects if that member has no response: it is behind, has compacted the revision, or does not respond. */
+  /** Rejects if that member cannot provide the hash: it is behind, has compacted the revision, or is unreachable. */
   readonly ask: (raftId: string, revision: number) => Promise<MemberHash>;
-  /** Resolves when this member's state contains all that was acknowledged before. */
+  /** Resolves when this member's state contains all writes that were acknowledged before the call. */
   readonly linearize: () => Promise<void>;
-  /** Raises etcd's CORRUPT alarm: nothing is served any more, until an administrator has intervened. */
+  /** Raises etcd's CORRUPT alarm, after which no requests are served until an administrator intervenes. */
   readonly alarm: () => Promise<unknown>;
 }
 

@@ -23,8 +23,8 @@ const RETRY_MS = 500;
 const REVOKES_AT_ONCE_MAX = 200;
 
 /**
- * The expiry times of leases, which only the leader has. A new leader gives each lease its last stored remaining time again, so keys may
- * live longer than promised, but never shorter.
+ * The expiry times of leases, which only the leader has. A new leader resets each lease to its last stored remaining time, so keys may
+ * expire late, but never early.
  * Invariants
  *   LEASE-2  only a leader that a majority has just confirmed proposes to revoke an expired lease
  */
@@ -122,7 +122,7 @@ export class LeaseExpiry {
     try {
       await this.#options.confirmLeadership();
       if (!this.#isLeading) return;
-      // Another member may have been leader in the meantime and renewed them.
+      // Another member may have been the leader in the meantime and renewed these leases.
       const isStillExpired = (id: LeaseId): boolean => (this.#expiryMs.get(id) ?? nowMs + 1) <= nowMs;
       const now = expired.filter(isStillExpired).slice(0, REVOKES_AT_ONCE_MAX);
       await Promise.all(now.map((id) => this.#options.revoke(id)));

@@ -10,7 +10,7 @@ export interface Tuning {
   readonly slowApplyMs: number;
   /** Size of one fragment of a watch response, for clients that allow fragments. */
   readonly fragmentBytesMax: number;
-  /** Whether a member asks if it could win an election before it starts one. */
+  /** Enables pre-vote: a member checks whether it could win an election before starting one. */
   readonly preVote: boolean;
 }
 

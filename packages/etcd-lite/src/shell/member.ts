@@ -96,7 +96,7 @@ export class Member {
     else void this.membershipManager.publishSelf();
   }
 
-  /** The members of the cluster, and which of them this one is. */
+  /** The members of the cluster, and this member's identity among them. */
   get clusterView(): ClusterView {
     return this.membershipManager.clusterView;
   }
@@ -239,7 +239,7 @@ export class Member {
   #diskFull(isFull: boolean): void {
     const { log, dataDir } = this.options;
     if (!isFull) return log.info('disk space is available again, accepting writes', { dataDir });
-    log.error('no space left on the disk: writes are refused until there is room', { dataDir });
+    log.error('no space left on the disk: writes are rejected until space is freed', { dataDir });
     void this.membershipManager.handover.toTransferee();
   }
 

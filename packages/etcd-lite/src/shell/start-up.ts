@@ -111,7 +111,7 @@ export async function startUp(options: StartUpOptions): Promise<Started> {
     ...(walSegmentBytes !== undefined && { segmentBytes: walSegmentBytes }),
   });
   requireOwn(folder, contents?.identity ?? identity, identity);
-  // Stored only now: after a crash before this point, the log is still empty and nothing has been acknowledged.
+  // Record this only now: after an earlier crash, the log is still empty and nothing has been acknowledged.
   if (founding.hasLog !== true) await writeFounding(disk, folder, { ...founding, hasLog: true });
   const first = firstState(founding);
   const { index } = restored?.metadata ?? first.metadata;
@@ -137,7 +137,7 @@ async function foundingIn(folder: string, options: StartUpOptions): Promise<Foun
   const known = await readFounding(disk, folder);
   if (known !== undefined) {
     const { self } = cluster;
-    // The ids of members that joined do not follow from their flags, so the name is compared too.
+    // The id of a member that joined later cannot be derived from its flags, so the name is compared too.
     if (known.raftId !== self.raftId && known.name !== self.name) {
       throw new ForeignDataError(folder, `member "${known.name}"`, `"${self.name}"`);
     }

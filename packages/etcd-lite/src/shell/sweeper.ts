@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '@kubelab/component-base';
 import type { MvccStore } from '../core/mvcc/mvcc-store.ts';
 
-/** Time for sweeping in one event loop iteration, so that even a large compaction does not delay requests for longer. */
+/** The time limit for sweeping in one event loop iteration, so that even a large compaction only delays requests briefly. */
 const TURN_MS = 2;
 /** Time to wait while a `walk()` of the store is in progress (a checkpoint or a hash). */
 const BUSY_MS = 20;

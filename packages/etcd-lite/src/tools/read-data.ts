@@ -25,7 +25,7 @@ export async function readData(folder: string): Promise<MvccStore> {
   const { initial } = initialState(log?.contents, restored, firstState(founding).metadata);
   const machine = new StateMachine();
   machine.state = restored?.state ?? machine.state;
-  // The commit index on disk lags behind, but the only voter commits whatever it has written.
+  // The commit index on disk lags behind, but in a cluster with a single voter, every written entry gets committed.
   const last = initial.conf.voters.length === 1 ? Infinity : initial.hardState.commit;
   for (const { type, data, term, index } of initial.log.entries)
     if (type === 'normal' && data.length > 0 && index <= last)

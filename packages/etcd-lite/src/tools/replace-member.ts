@@ -43,7 +43,7 @@ so the cluster loses no working voter. The leader promotes the learner once it h
 } as const;
 
 const ALIVE_TIMEOUT_MS = 2000;
-/** Connections must have lasted for some seconds before members may change. */
+/** The cluster rejects membership changes until its members have been connected for a few seconds. */
 const ADD_TIMEOUT_MS = 30_000;
 const RETRY_MS = 500;
 

@@ -7,7 +7,7 @@ import { writeMember } from './restore-snapshot.ts';
 
 export interface StoreOfKeys {
   readonly keys: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
-  /** The keys get the revisions after this one, and all of these count as compacted. */
+  /** The keys get revisions after this one, and all of those revisions are marked as compacted. */
   readonly afterRevision: number;
   /** The values of `--name`, `--initial-cluster` and `--initial-cluster-token`. */
   readonly name: string;

@@ -22,8 +22,8 @@ function urlsIn(header: string | undefined): string[] {
 }
 
 /**
- * Returns the Raft id of the caller. Throws for members of other clusters, and for callers that expect another member here: they have a
- * wrong address, or one from before this member got another id.
+ * Returns the Raft id of the caller. Throws for members of other clusters, and for callers that expect a different member at this address,
+ * because the address is wrong or this member has a new id.
  */
 export function callerOf(call: Pick<CallInfo, 'header'>, options: CallerOptions): string {
   const { clusterId, raftId, isRemoved, incarnations } = options;

@@ -68,7 +68,7 @@ export class PeerLink {
     this.#open();
   }
 
-  /** Monotonic time in ms since when the other member has accepted messages without interruption; undefined while it does not. */
+  /** The monotonic time in ms at which the other member last became reachable; undefined while it is not accepting messages. */
   get activeSinceMs(): number | undefined {
     return this.#activeSinceMs;
   }

@@ -27,7 +27,7 @@ export class PeerListener {
     this.#member.resolve(member);
   }
 
-  /** Whether that member has sent a Describe request, which it only does without data. */
+  /** Whether that member has sent a Describe request. Only members without data send such requests. */
   hasAsked(raftId: string): boolean {
     return this.#askers.has(raftId);
   }

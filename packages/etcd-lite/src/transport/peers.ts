@@ -18,7 +18,7 @@ export interface PeersOptions extends PeerLinkOptions {
   /** Raft id → peer URLs, without this member. */
   readonly peers: PeerUrls;
   readonly disk: Disk;
-  /** Writes a new checkpoint if the log in memory no longer follows the newest one. */
+  /** Writes a new checkpoint first if the newest one does not reach the start of the in-memory log. */
   readonly newestSnapshot: () => Promise<SnapshotSource | undefined>;
   readonly onSnapshotSent: (id: string, ok: boolean) => void;
 }
@@ -38,7 +38,7 @@ export interface PeerTransport {
   setPeers(peers: PeerUrls): void;
   /** The traffic to each member by Raft id, for metrics. */
   readonly traffic?: () => ReadonlyMap<string, PeerTraffic>;
-  /** Monotonic time in ms since when that member has accepted messages; undefined while it does not. */
+  /** The monotonic time in ms at which that member last became reachable; undefined while it is not accepting messages. */
   activeSinceMs(id: string): number | undefined;
   close(): void;
 }
@@ -116,7 +116,7 @@ export class Peers implements PeerTransport {
       if (source === undefined || link === undefined)
         throw new Error('no snapshot to send, or no connection to the member');
       log.info('sending a snapshot', { peer: to, index: source.metadata.index });
-      // The checkpoint on disk is sent, so the message gets its metadata.
+      // The checkpoint on disk is what gets sent, so the message must carry that checkpoint's metadata.
       const wire = messageToWire({ ...message, snapshot: { metadata: source.metadata } });
       await this.#stream(link, wire, source.path);
       onSnapshotSent(to, true);
@@ -132,7 +132,7 @@ export class Peers implements PeerTransport {
     try {
       stream = await link.snapshotStream();
       const acknowledged = once(stream, 'data');
-      // It may reject before it is awaited, while the file is being read, or after the response.
+      // The promise may reject before it is awaited (while the file is being read), or after the response has arrived.
       acknowledged.catch(() => undefined);
       stream.on('error', () => undefined);
       await write(stream, { message }, acknowledged);

@@ -157,7 +157,7 @@ function hasChangedLength(file: Buffer, offset: number): boolean {
 function hasZeroSector(file: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to; ) {
     const sectorEnd = Math.min(to, (Math.floor(at / SECTOR_BYTES) + 1) * SECTOR_BYTES);
-    // The padding at the very end consists of zeroes in any case.
+    // The trailing padding is always zero.
     if (sectorEnd - at >= ALIGNMENT && isZero(file, at, sectorEnd)) return true;
     at = sectorEnd;
   }

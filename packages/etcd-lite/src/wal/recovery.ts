@@ -56,7 +56,7 @@ export async function readWal(
     const isLast = i === segments.length - 1;
     if (file.length < segmentBytes)
       throw new WalDamagedError(path, file.length, 'the file is truncated here');
-    // The segment before the first one is deleted or not needed, so the checksum that the first record refers to is assumed to be valid.
+    // The preceding segment was deleted or is not needed, so the first record's reference to the previous checksum is trusted.
     checksum ??= file.length >= 12 ? file.readUInt32LE(8) : 0;
     offset = 0;
     for (;;) {

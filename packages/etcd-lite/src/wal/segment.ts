@@ -25,7 +25,7 @@ export const DAMAGE_ADVICE =
   'This member cannot start from this data. If a majority of the other members is healthy, empty its data directory and start it ' +
   'again so that it rejoins the cluster; otherwise restore a backup';
 
-/** The log on disk was changed, and not by a crash. Starting regardless could lose acknowledged writes. */
+/** The log on disk is damaged in a way that a crash cannot explain. Starting anyway could lose acknowledged writes. */
 export class WalDamagedError extends Error {
   constructor(path: string, offset: number, why: string) {
     super(`write-ahead log damaged: ${path} at offset ${offset}: ${why}. ${DAMAGE_ADVICE}`);

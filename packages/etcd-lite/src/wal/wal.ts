@@ -110,7 +110,7 @@ export class Wal {
     return this.#isWaiting;
   }
 
-  /** Rejects a record that waits for room; to be called when the member stops. */
+  /** Rejects any record that is waiting for disk space. Call this when the member stops. */
   stopWaiting(): void {
     this.#isClosing = true;
   }
@@ -270,7 +270,7 @@ export function isDiskFull(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
 }
 
-/** A segment only gets its name once it has its full size, so a shorter one was truncated later. */
+/** A segment is only renamed to its final name once it has its full size, so a shorter segment must have been truncated later. */
 async function createSpare(disk: Disk, folder: string, segmentBytes: number): Promise<void> {
   const file = await disk.open(join(folder, SPARE_NAME), { create: true, truncate: true });
   await file.preallocate(segmentBytes);

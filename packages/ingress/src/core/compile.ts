@@ -18,7 +18,7 @@ import { unsupportedIn } from './unsupported.ts';
 /** The `spec.controller` of the IngressClasses that are served here. */
 export const CONTROLLER = 'kubelab.io/ingress';
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
-/** The class that most tutorials name. It is served here until an IngressClass of this name exists. */
+/** The class that most tutorials use. This controller serves it until an IngressClass with this name exists. */
 const BORROWED_CLASS = 'nginx';
 const DEFAULT_CLASS_ANNOTATION = 'ingressclass.kubernetes.io/is-default-class';
 
@@ -130,7 +130,10 @@ function classOf({ metadata, spec }: DeepReadonly<Ingress>): string | undefined 
   return spec.ingressClassName ?? metadata.annotations?.[CLASS_ANNOTATION];
 }
 
-/** An Ingress is selected by its class, by the older annotation, or, without either, if a class of this controller is the default. */
+/**
+ * An Ingress is selected by its class or by the legacy annotation. If it has neither, it is selected if the default IngressClass belongs to
+ * this controller.
+ */
 export function isOurs(
   ingress: DeepReadonly<Ingress>,
   classes: readonly DeepReadonly<IngressClass>[],
@@ -143,7 +146,7 @@ export function isOurs(
     : own.some(({ metadata }) => metadata.name === name);
 }
 
-/** A canary with its own access control is `isGuarded`, and gets no requests from an unprotected Ingress. */
+/** A canary with its own access control is marked `isGuarded`, and gets no requests from an unprotected Ingress. */
 function canariesOf(ingresses: readonly DeepReadonly<Ingress>[], sources: RouteSources) {
   const found = new Map<string, Canary & { readonly isGuarded: boolean }>();
   for (const ingress of ingresses) {

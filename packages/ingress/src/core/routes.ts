@@ -15,7 +15,7 @@ export interface Route {
   readonly upstream: Upstream;
   readonly canary?: Canary | undefined;
   readonly options: RouteOptions;
-  /** Only set for routes of the Gateway API, whose backends are here and not in `upstream`. */
+  /** Only set for Gateway API routes, which keep their backends here instead of in `upstream`. */
   readonly http?: HttpRules | undefined;
 }
 

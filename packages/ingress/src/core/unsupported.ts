@@ -6,7 +6,7 @@ export interface Unsupported {
   /** The full name of the annotation. */
   readonly name: string;
   readonly problem: string;
-  /** What is blocked because of it: nothing, the paths of its Ingress, or all paths of that Ingress's hosts. */
+  /** What the annotation causes to be blocked: nothing, the paths of its Ingress, or all paths of that Ingress's hosts. */
   readonly closes: 'nothing' | 'paths' | 'hosts';
 }
 
@@ -46,7 +46,7 @@ const GUARDS = new RegExp(
   words(`auth jwt oidc (allow|white|deny|black|block)-?list source-range cidrs rate-limit modsecurity owasp waf ssl-verify$
     snippet middlewares plugins policies`).join('|'),
 );
-/** In ingress-nginx these apply to a whole host, whichever Ingress has them. */
+/** In ingress-nginx, these annotations apply to a whole host, regardless of which Ingress sets them. */
 const OF_HOSTS = /^(auth-tls-|server-snippet)/;
 /** Directives of nginx that only change headers, buffers, times or logs. */
 const HARMLESS_DIRECTIVE =

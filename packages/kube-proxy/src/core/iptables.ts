@@ -78,7 +78,7 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
   return { nat, filter };
 }
 
-/** The same as `addExternal` for nftables, where the decisions are explained. */
+/** The iptables version of `addExternal`. See the nftables version for an explanation. */
 function addExternal(
   nat: Map<string, readonly string[]>,
   name: string,

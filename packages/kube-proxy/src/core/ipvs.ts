@@ -32,7 +32,7 @@ export function virtualServers(
         targets,
         service,
       });
-    // A virtual server has the same real servers for all clients. If the node has no local endpoint, use all so that pods can connect.
+    // A virtual server uses the same real servers for all clients. Without a local endpoint, use all endpoints so that pods can connect.
     const external = service.external.length > 0 ? service.external : service.everywhere;
     for (const address of service.addresses) add('cluster-ip', address, service.port, service.internal);
     for (const address of service.externalAddresses) add('external', address, service.port, external);

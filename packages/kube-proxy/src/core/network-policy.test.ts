@@ -85,7 +85,7 @@ suite('network policies', () => {
     assert.deepEqual(elements(rules, peers), ['192.0.2.1']);
   });
 
-  test('what a policy no longer needs is removed, sets included', () => {
+  test('rules and sets that a policy no longer needs are removed', () => {
     const before = compile(
       policy({ podSelector: {}, ingress: [{ from: [{ podSelector: { matchLabels: { app: 'api' } } }] }] }),
     );

@@ -198,7 +198,7 @@ class PolicyCompiler {
   #peerMatch(field: string, namespace: string, peer: DeepReadonly<Peer>): string[] {
     if (peer.ipBlock !== undefined) {
       const { cidr, except = [] } = peer.ipBlock;
-      // A block of the other family matches no connection of this table.
+      // An ipBlock of the other IP family cannot match any connection in this table.
       if (ipFamilyOf(cidr) !== this.#family) return [];
       const but = except.length === 0 ? '' : `${this.#ip} ${field} != { ${except.join(', ')} } `;
       return [`${this.#ip} ${field} ${cidr} ${but}`];

@@ -128,8 +128,7 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
     [
       'refuse',
       [
-        // Connections to a Service without endpoints are refused immediately, and so are those to an address of the Service range that no
-        // Service has.
+        // Connections are refused immediately if the Service has no endpoints, or if the address is an unassigned one in the Service range.
         `${ip} daddr . meta l4proto . th dport @no-endpoint-services reject`,
         'fib daddr type local meta l4proto . th dport @no-endpoint-nodeports reject',
         `${ip} daddr ${settings.serviceCidr} reject`,
@@ -142,7 +141,7 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
   ];
 }
 
-/** Masquerades marked packets, and those of the set `itself`. */
+/** Masquerades marked packets, and packets that match the `itself` set. */
 export function postrouting(settings: ProxySettings): string[] {
   const { ip } = keywordsOf(settings);
   return [

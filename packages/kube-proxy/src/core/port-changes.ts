@@ -2,7 +2,7 @@ import { compileRules, knownRules, type PortRules, type ProxySettings } from './
 import { diffScript, type MapSpec, type RuleSet } from './ruleset.ts';
 import type { ServicePort } from './services.ts';
 
-/** The set in which several Services may have the same element, because a pod can be an endpoint of each. */
+/** The only set to which several Services may add the same element, because a pod can be an endpoint of several Services. */
 const SHARED_SET = 'itself';
 
 /**

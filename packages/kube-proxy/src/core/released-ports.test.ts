@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileRules, fullScript, TABLE } from '../index.ts';
 
-test('compileRules accepts a port without externalAddresses and everywhere', () => {
+test('compileRules accepts a port without the externalAddresses and everywhere fields', () => {
   const targets = [{ address: '10.244.1.2', port: 8080 }];
   const port = {
     id: 'default/web:http/tcp/80',

@@ -267,7 +267,7 @@ export function distinctTargets(targets: readonly Target[]): Target[] {
   return [...new Map(targets.map((target) => [`${target.address}:${target.port}`, target])).values()];
 }
 
-/** An IPv6 address can be written in several ways. This is the one that the kernel lists. */
+/** An IPv6 address can be written in several ways. This returns the form that the kernel lists. */
 export function canonicalAddress(address: string): string {
   const ip = address.includes(':') ? parseIp(address) : undefined;
   return ip === undefined ? address : formatIp(ip);

@@ -6,7 +6,7 @@ import { replaceFile } from '../files.ts';
 /** A certificate with its key, both in one PEM file as in upstream's kubelet. */
 export interface CertificateFile {
   readonly path: string;
-  /** The whole file. Code that reads a certificate or a key from it finds the part that it needs. */
+  /** The whole file. It can be passed as either the certificate or the key, because each reader picks the part that it needs. */
   readonly pem: string;
   readonly subject: string;
   readonly notBeforeMs: number;

@@ -23,7 +23,7 @@ const podIn = (namespace: string): PodObject => ({
   },
 });
 
-test('only the built-in container gets the placeholder, and it keeps its probe', () => {
+test('only the built-in container gets the placeholder image, and it keeps its probe', () => {
   assert.deepEqual(withPlaceholder(podIn('kube-system'), 'pause').spec.containers, [
     sidecar,
     {

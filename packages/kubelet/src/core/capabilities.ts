@@ -1,4 +1,4 @@
-/** Limits a container's Linux capabilities to those of its node. A runtime does not start a container that names any other. */
+/** Limits a container's Linux capabilities to those of its node. A runtime refuses to start a container that requests any others. */
 import type { ContainerSecurity } from '../runtime/types.ts';
 
 /** In the order of the kernel's numbers. */
@@ -27,7 +27,7 @@ type Request = Pick<ContainerSecurity, 'capabilitiesAdd' | 'capabilitiesDrop' | 
 
 export interface FittedCapabilities {
   readonly lists: Omit<Request, 'privileged'>;
-  /** What the container asks for, by name or as part of all capabilities, and does not get. */
+  /** The capabilities that the container requests, by name or through `ALL`, but does not get. */
   readonly withheld: readonly string[];
   /** Whether the container asks for one of those by name. */
   readonly isNamed: boolean;
@@ -42,7 +42,7 @@ export function fitCapabilities(request: Request, available: readonly string[]):
   const without = (given: readonly string[], names: readonly string[]) =>
     given.filter((name) => !names.includes(plainName(name)));
   const named = missing.filter((name) => added.includes(name));
-  // A default is always dropped on request, in case the runtime has more capabilities than the kubelet.
+  // A default capability is always dropped if the container requests that, in case the runtime has more capabilities than the kubelet.
   const needNoDrop = missing.filter((name) => !DEFAULTS.includes(name));
   return {
     lists: {

@@ -32,7 +32,7 @@ export interface ContainerStatusInput {
   readonly terminationMessages: ReadonlyMap<string, string>;
   /** Regular containers have a different waiting reason until all init containers have completed. */
   readonly isInitialized: boolean;
-  /** True if the pod has terminated. Containers that no longer exist then keep their last status. */
+  /** True if the pod has terminated. In that case, containers that no longer exist keep their last status. */
   readonly isFinished: boolean;
   /** True while the containers' runs are being removed for a `RestartAllContainers` rule. */
   readonly restartsAll?: boolean;

@@ -51,7 +51,7 @@ export function imagesToRemove(
   return { remove: [...remove], isShort: excess > 0 };
 }
 
-/** The oldest exited runs beyond `max`. Each container's last run is kept as long as there are others to remove. */
+/** The oldest exited runs beyond `max`. Each container's last run is only removed if there are no other runs to remove. */
 export function deadContainersToRemove(
   containers: readonly ContainerRecord[],
   max: number,

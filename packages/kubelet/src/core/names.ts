@@ -11,7 +11,7 @@ export const LABEL = {
   type: 'io.kubernetes.docker.type',
   sandboxId: 'io.kubernetes.sandbox.id',
   hash: 'annotation.io.kubernetes.container.hash',
-  /** The node of the container. Several kubelets may share an engine, and containers of others are not touched. */
+  /** The container's node. Several kubelets may share an engine, and each one ignores the containers of the others. */
   node: 'kubelab.node',
 } as const;
 

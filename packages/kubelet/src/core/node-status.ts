@@ -16,7 +16,7 @@ export interface NodeStatusInput {
   readonly addresses: readonly string[];
   readonly capacity: Readonly<Record<string, string>>;
   readonly allocatable: Readonly<Record<string, string>>;
-  /** The resources of which the node is short: `MemoryPressure`, `DiskPressure`, `PIDPressure`. */
+  /** The node's current pressure conditions: `MemoryPressure`, `DiskPressure`, `PIDPressure`. */
   readonly pressures: ReadonlySet<string>;
   readonly port: number;
   readonly system: SystemInfo;
@@ -110,7 +110,7 @@ function asStored(quantities: Readonly<Record<string, string>>): Record<string, 
   );
 }
 
-/** Reason and message without and with pressure. */
+/** The reason and message of each condition, both without and with pressure. */
 const PRESSURES = [
   {
     type: 'MemoryPressure',

@@ -51,7 +51,7 @@ export interface KillAction {
 export interface StartAction {
   readonly container: PodContainer;
   readonly attempt: number;
-  /** The previous run, if there was one. The back-off is counted from its end. */
+  /** The previous run, if there was one. The back-off is measured from when that run ended. */
   readonly lastRun: ContainerRecord | undefined;
 }
 

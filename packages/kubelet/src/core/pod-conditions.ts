@@ -22,7 +22,7 @@ export interface ConditionsInput {
   readonly now: string;
 }
 
-/** The kubelet's own conditions, followed by those of others (readiness gates), unchanged. */
+/** The kubelet's own conditions, followed by the unchanged conditions that other components set (readiness gates). */
 export function podConditions(input: ConditionsInput): PodCondition[] {
   const containersReady = containersReadyCondition(input);
   const ours = [
@@ -77,7 +77,7 @@ export function isOwnCondition({ type, reason }: DeepReadonly<PodCondition>): bo
   return OWN_TYPES.has(type) || (type === EVICTED.type && reason === EVICTED.reason);
 }
 
-/** The kubelet's own conditions from `ours`, followed by those of others as the API has them. */
+/** The kubelet's own conditions from `ours`, followed by other components' conditions as they are in the API. */
 export function mergeConditions(
   ours: readonly DeepReadonly<PodCondition>[] = [],
   inApi: readonly DeepReadonly<PodCondition>[] = [],

@@ -125,7 +125,7 @@ function wholePodResources({ pod, appliedResources }: PodStatusInput): Partial<P
   const totals = Object.entries(podRequests(pod)).map(
     ([name, amount]) => [name, quantityOf(name, amount)] as const,
   );
-  // The pod's own quantities are exact, but they lack the overhead.
+  // Pod-level requests keep their exact quantities, but can only be used if the pod has no overhead.
   const own = pod.spec.overhead === undefined ? pod.spec.resources?.requests : undefined;
   const { requests, limits } = appliedResources ?? {};
   return {

@@ -24,7 +24,7 @@ const NODE_CRITICAL_PRIORITY = 2_000_001_000;
 export interface NodeSize {
   readonly cpuMillis: number;
   readonly memoryBytes: number;
-  /** The lowest OOM score of containers. Absent: 0, because lower ones need a capability that a node in a container may lack. */
+  /** The lowest OOM score for containers. The default is 0, because lower scores need a capability that a node in a container may lack. */
   readonly oomScoreMin?: number | undefined;
   /** The resources that the kernel cannot limit. A runtime would fail to start a container with such a limit. */
   readonly missingControllers?: readonly string[] | undefined;

@@ -52,7 +52,7 @@ export function canRestartAll(pod: PodObject): boolean {
 
 /**
  * If a `RestartAllContainers` rule has matched, the runs that must be removed before the pod starts again; otherwise undefined. The
- * condition in the last status keeps the restart going when the run that caused it is gone.
+ * condition in the last status keeps the restart going after the run that caused it has been removed.
  */
 export function runsToRestart(
   pod: PodObject,

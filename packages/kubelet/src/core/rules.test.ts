@@ -157,7 +157,7 @@ describe('environment', () => {
     );
   });
 
-  test('a variable can have the resources of another container', () => {
+  test('a variable can refer to the resources of another container', () => {
     const valueFrom = { resourceFieldRef: { containerName: 'web', resource: 'limits.ephemeral-storage' } };
     const resources = { limits: { 'ephemeral-storage': '7' } };
     const pods = pod({ containers: [{ name: 'web', resources }, { name: 'other' }] });

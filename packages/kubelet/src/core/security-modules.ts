@@ -5,7 +5,7 @@ import type { ContainerSpec, PodObject } from './types.ts';
 
 export const NO_FEATURES: EngineFeatures = { appArmor: false, seLinux: false, userNamespaces: false };
 
-/** The reason why the container may not start here: it would run with fewer restrictions than it requires. */
+/** The reason why the container may not start on this node, if it would run with fewer restrictions than it requires. */
 export function securityModuleProblem(
   pod: PodObject,
   container: ContainerSpec,

@@ -1,4 +1,4 @@
-/** Environment variables for Services, which are older than DNS: `WEB_SERVICE_HOST` and Docker's link variables. */
+/** Environment variables for Services, which predate cluster DNS: `WEB_SERVICE_HOST` and Docker's link variables. */
 import type { Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { hostPort } from '@kubelab/component-base/ip';

@@ -45,7 +45,7 @@ export class ImageManager {
   readonly #backoff = new Backoff();
   readonly #lastFailures = new Map<string, { readonly atMs: number; readonly message: string }>();
   readonly #fetching = new Map<string, Promise<unknown>>();
-  /** If the engine uses another image store than the source, it has another id for the same image. */
+  /** The same image has different ids in the engine and in the source if they use different image stores. */
   readonly #loadedFrom = new Map<string, { readonly sourceId: string; readonly id: string }>();
   readonly #slots: Semaphore;
 

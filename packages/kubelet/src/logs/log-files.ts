@@ -26,7 +26,7 @@ const FILE_NAME_BYTES_MAX = 255;
  * Provides the logs of containers as files, as log collectors expect them. A CRI runtime writes them itself. Those of a Docker engine are
  * only copied while a pod of this node mounts the folder, because there are no other readers.
  * Invariants
- *   LOG-1  the logs of a pod stay as long as the pod, also while the kubelet does not know it yet
+ *   LOG-1  a pod's logs are kept as long as the pod exists, even if the kubelet does not know about the pod yet
  */
 export class LogFiles {
   readonly #options: LogFilesOptions & typeof LIMITS;

@@ -21,7 +21,7 @@ const HTTP_TIMEOUT_MS = 10_000;
 
 /**
  * Reads the node's own manifests, once before this resolves, and again after every change. If a manifest is invalid, its previous content
- * stays in effect, because an incomplete file must not end a pod.
+ * stays in effect, because an incomplete file must not terminate a pod.
  */
 export async function watchManifests(options: ManifestOptions, signal: AbortSignal): Promise<void> {
   const found = new Map<string, readonly PodObject[]>();

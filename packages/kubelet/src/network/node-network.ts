@@ -178,7 +178,7 @@ export class NodeNetwork {
   }
 }
 
-/** Loads the kernel module, because an engine only does that when it needs it itself. */
+/** Loads the kernel module, because a container engine only loads it when the engine itself needs it. */
 function isBridgeFiltered(): boolean {
   // Without the kernel module there is no such file.
   return attempt(() => readFileSync('/proc/sys/net/bridge/bridge-nf-call-iptables', 'utf8'))?.trim() === '1';

@@ -41,8 +41,8 @@ const HARD_GRACE_SECONDS = 1;
 const CLEAN_UP_MS_MAX = 30_000;
 
 /**
- * Monitors the node's resources, reports pressures, and evicts one pod after another until there is enough. It also evicts pods that exceed
- * their disk limits.
+ * Monitors the node's resources, reports pressure conditions, and evicts pods one at a time until the pressure is relieved. It also evicts
+ * pods that exceed their disk limits.
  */
 export class EvictionManager {
   readonly #options: EvictionManagerOptions;
@@ -107,7 +107,7 @@ export class EvictionManager {
       else if (!this.#metSinceMs.has(threshold)) this.#metSinceMs.set(threshold, now);
     }
     for (const { threshold } of met) this.#seenAtMs.set(pressureOf(threshold), now);
-    // A pressure is still reported for a while after it has ended, because it often returns.
+    // A pressure condition is still reported for a while after the pressure has ended, because it often returns.
     for (const [pressure, seenMs] of this.#seenAtMs) {
       if (now - seenMs > flags['eviction-pressure-transition-period']) this.#seenAtMs.delete(pressure);
     }

@@ -25,7 +25,7 @@ export interface GracefulShutdownOptions {
   readonly log: Logger;
   /** Pods that have not terminated. */
   pods(): readonly PodObject[];
-  /** Ends a pod with this grace period. */
+  /** Terminates a pod with this grace period. */
   end(pod: PodObject, graceSeconds: number): void;
 }
 

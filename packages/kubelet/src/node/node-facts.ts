@@ -31,7 +31,7 @@ export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDn
   readonly allocatable: Readonly<Record<string, number>>;
   /** The whole node, including what is reserved. */
   readonly size: NodeSize;
-  /** The node without what is reserved for the system and for Kubernetes. */
+  /** The node's size minus the resources reserved for the system and for Kubernetes. */
   readonly unreserved: NodeSize;
   readonly reservedCpus: CpuSet | undefined;
   readonly thresholds: readonly Threshold[];

@@ -50,7 +50,7 @@ export class NodeReporter {
   readonly #additions: (() => Addition | Promise<Addition>)[] = [];
   #state: NodeState = { runtimeVersion: undefined, pressures: new Set(), isShuttingDown: false };
   #node: NodeObject | undefined;
-  /** Nothing was written by this process yet, so the first heartbeat shows that the node is back. */
+  /** This process has not written a status yet, so its first heartbeat shows that the node is back. */
   #writtenAtMs = Number.NEGATIVE_INFINITY;
   readonly #pause = new Pause();
 
@@ -148,7 +148,7 @@ export class NodeReporter {
         if (!signal.aborted) await this.register(signal).catch(() => undefined);
         continue;
       }
-      // There is no event when a CNI plugin is installed.
+      // Installing a CNI plugin triggers no event, so poll for it.
       const awaitsPlugin = lacksCniPlugin(this.#node?.status?.conditions);
       await this.#pause.take(clock, awaitsPlugin ? Math.min(updateMs, PLUGIN_POLL_MS) : updateMs, signal);
     }
@@ -166,7 +166,7 @@ export class NodeReporter {
       annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' },
     };
     if (!flags['register-node']) return client.get(Node, { name: nodeName });
-    // A node that had a pod CIDR before the API was available keeps it.
+    // If the node was given a pod CIDR before the API was available, it keeps that CIDR.
     const podCIDRs = splitList(flags['pod-cidr'] ?? '');
     const [podCIDR] = podCIDRs;
     const spec = {
@@ -273,7 +273,7 @@ function withdrawn(node: NodeObject | undefined): Record<string, null> {
   return Object.fromEntries(names.map((name) => [name, null]));
 }
 
-/** The fields that the kubelet writes, so that changes in others do not count. */
+/** The fields that the kubelet writes. Changes to other fields are ignored. */
 function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): NodeObject['status'] {
   const status = node?.status ?? {};
   const { addresses, capacity, allocatable, daemonEndpoints, nodeInfo, volumesInUse = [] } = status;

@@ -5,7 +5,7 @@ import type { ContainerStats } from '../runtime/types.ts';
 
 export interface NodeSignalsOptions {
   readonly rootDir: string;
-  /** The declared memory of the node, whose cgroup may have less than the machine. */
+  /** The node's declared memory. Its cgroup may be limited to less than the machine has. */
   readonly memoryBytes: number;
   /** The counters of the node's own cgroup, as shown by `kubectl top node`. They exclude other programs on the machine. */
   nodeStats(): Promise<ContainerStats | undefined>;

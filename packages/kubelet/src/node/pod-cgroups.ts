@@ -21,7 +21,7 @@ export interface PodCgroupsOptions {
   readonly root: string;
   readonly log: Logger;
   readonly size: NodeSize;
-  /** What all pods may use together: the node's size without what is reserved for its own processes. */
+  /** The resources that all pods may use together: the node's size minus what is reserved for its own processes. */
   readonly allocatable: NodeSize;
   /** All pods of the node that have not terminated. */
   readonly pods: () => readonly PodObject[];
@@ -95,7 +95,7 @@ export class PodCgroups {
     }
   }
 
-  /** Gives the pod its new limits. They grow before `change` resizes the containers, and shrink after it. */
+  /** Applies the pod's new limits. They are raised before `change` resizes the containers, and lowered afterwards. */
   async resize(before: PodObject, pod: PodObject, change: () => Promise<void>): Promise<void> {
     const cgroup = this.parentOf(pod);
     if (cgroup === undefined) return change();

@@ -61,7 +61,7 @@ async function machineCapacity(rootDir: string): Promise<Record<string, string>>
   };
 }
 
-/** Size of the disk with the nearest existing parent folder, because the kubelet's own may not exist yet. */
+/** The size of the disk that holds the nearest existing parent folder, because the kubelet's folder may not exist yet. */
 async function diskBytes(path: string): Promise<number | undefined> {
   try {
     const { blocks, bsize } = await statfs(path);

@@ -8,7 +8,7 @@ import type { CpusetResources, DeviceMapping, Mount } from '../runtime/types.ts'
 import type { DriverVolumes } from '../volumes/driver-volumes.ts';
 import type { TokenManager } from '../volumes/token-manager.ts';
 
-/** The argument of the `createPart` that the `part.ts` of each optional part exports. */
+/** The argument passed to `createPart`, which each optional part exports from its `part.ts`. */
 export interface PartContext extends KubeletContext {
   readonly reporter: NodeReporter;
   readonly tokens: TokenManager;

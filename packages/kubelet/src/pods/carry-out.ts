@@ -132,7 +132,7 @@ async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Pr
   return true;
 }
 
-/** Reports a pod that cannot start now, unless that was done before the attempt. */
+/** Reports the status of a pod that cannot start yet, unless it was already reported before the attempt. */
 function waiting({ deps, view }: Worker, runtime: PodRuntime): false {
   if (!deps.reportsProgress) view.reportStatus(runtime);
   return false;
@@ -242,11 +242,11 @@ async function tryStart(
   const { name, resources } = input.action.container.spec;
   view.applied.set(name, resources);
   try {
-    // Urgent, so that pods that have a sandbox are completed before others begin.
+    // This has priority, so that pods that already have a sandbox finish starting before others begin.
     const record = await traced(deps.clock, 'container', name, () =>
       deps.starts.run(() => startContainer(deps, input), true),
     );
-    // A hook has no timeout, but a pod that is to be deleted does not wait for it.
+    // A hook has no timeout, but a pod that is being deleted does not wait for it.
     const hook = postStart(deps, input, record);
     hook.catch(() => undefined); // the error was reported by the race, or does not matter any more
     await Promise.race([hook, view.ending]);
@@ -263,7 +263,7 @@ async function tryStart(
       reason,
       err: error.message,
     });
-    // The container was created and has failed. The next pass finds that it has ended, and the back-off of crash loops applies.
+    // The container was created and then failed. The next pass sees that it has exited, and applies the crash loop back-off.
     if (error.leavesContainer) {
       view.runtime = undefined;
       waker.after(0);

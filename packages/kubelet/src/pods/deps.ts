@@ -23,7 +23,7 @@ export interface PodManagerDeps extends KubeletContext {
   readonly parts: readonly OptionalPart[];
   readonly images: ImageManager;
   readonly volumes: VolumeManager;
-  /** Undefined if the kubelet has no cgroup in which it may create others. */
+  /** Undefined if the kubelet has no cgroup in which it may create child cgroups. */
   readonly cgroups: PodCgroups | undefined;
   readonly prober: Prober;
   readonly mirrors: MirrorPods;

@@ -72,7 +72,7 @@ type HttpGet = NonNullable<HandlerSpec['httpGet']>;
 const REDIRECTS_MAX = 10;
 const REDIRECT_CODES = new Set([301, 302, 303, 307, 308]);
 
-/** Redirects to the same host are followed. One to another host counts as a success with a warning. */
+/** Redirects to the same host are followed. A redirect to another host counts as a success with a warning. */
 async function probeHttp(spec: HttpGet, target: HandlerTarget, timeoutMs: number): Promise<Outcome> {
   const signal = AbortSignal.timeout(timeoutMs);
   const headers: Record<string, string> = { 'User-Agent': 'kube-probe/1.36', Accept: '*/*' };

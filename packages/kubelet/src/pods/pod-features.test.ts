@@ -30,7 +30,7 @@ function annotated(pod: NewObject<Pod>, annotations: Record<string, string>): Ne
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-test('hollow containers that are expected to exit do so with the time and exit code from annotations', async () => {
+test('hollow containers that are expected to exit take their run time and exit code from annotations', async () => {
   kubelet = await startTestKubelet();
   const init = [{ name: 'prepare', image: 'i' }];
   await runPod(testPod('served', { initContainers: init }));

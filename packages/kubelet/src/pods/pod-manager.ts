@@ -41,7 +41,7 @@ export class PodManager {
       serviceEnv: ({ metadata, spec }) =>
         serviceEnv(services.list(), metadata.namespace ?? '', spec.enableServiceLinks ?? true),
     };
-    // Without the pods that represent the node's own processes.
+    // Excludes the pods that represent the node's own processes.
     const fieldSelector = `spec.nodeName=${nodeName},spec.schedulerName!=${MEMBERS_SCHEDULER}`;
     this.#pods = informers.filtered(Pod, { fieldSelector });
     this.#pods.addHandler({
@@ -74,7 +74,7 @@ export class PodManager {
     }
   }
 
-  /** To be called when the informer has all pods of this node. */
+  /** Call this once the informer has synced all pods of this node. */
   onSynced(): void {
     this.#deps.workers.hasSynced = true;
     this.#deps.mirrors.kick();

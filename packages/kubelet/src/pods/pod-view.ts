@@ -55,7 +55,7 @@ export class PodView {
   readonly #ending = Promise.withResolvers<void>();
   /** Resolves when the pod's deletion starts, to cancel any waits. */
   readonly ending = this.#ending.promise;
-  /** The pod in the API: it has no deletion timestamp, it has one, or it is gone. */
+  /** The pod's state in the API: not being deleted, being deleted, or already deleted. */
   #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
   #status: PodStatus | undefined;
   /** What the last status was derived from. */
@@ -140,7 +140,7 @@ export class PodView {
     return this.readRuntime();
   }
 
-  /** The newest known status. Readiness gates and conditions of others are taken from the API. */
+  /** The newest known status. Readiness gates and other components' conditions are taken from the API. */
   previous(): DeepReadonly<PodStatus> | undefined {
     const inApi = this.pod.status;
     if (this.#status === undefined || isPodTerminal({ status: inApi })) return inApi;

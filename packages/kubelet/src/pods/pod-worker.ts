@@ -96,7 +96,7 @@ export class PodWorker implements WorkerHandle {
     this.kick();
   }
 
-  /** Shortens the grace period of containers that are already stopping to that of the deletion. */
+  /** Shortens the grace period of containers that are already stopping, to match the deletion's grace period. */
   #hurry(graceSeconds: number): void {
     if (this.#stop !== undefined && graceSeconds < this.#stop.graceSeconds) this.#stop.hurry(graceSeconds);
     for (const id of this.#view.killing) {
@@ -170,7 +170,7 @@ export class PodWorker implements WorkerHandle {
       }
     } catch (error) {
       this.#view.runtime = undefined;
-      // A runtime that was down wakes all workers when it is back.
+      // When an unavailable runtime comes back, all workers are woken anyway.
       if (!(error instanceof RuntimeError && error.reason === 'down')) {
         this.#log.warn('failed to sync pod', { err: error });
         this.#waker.failed(PASS);
@@ -203,7 +203,7 @@ export class PodWorker implements WorkerHandle {
     if (plan.isFinished) return this.#end(runtime);
     if (plan.restartAll !== undefined) return restartAll(worker, plan.restartAll, runtime);
     const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
-    // Report in parallel with the work that the pod has arrived, what it is waiting for, and how removed containers exited.
+    // While the work runs, report that the pod has arrived, what it is waiting for, and how removed containers exited.
     const isNews = this.#deps.reportsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
     if (isNews || !hasWork) view.reportStatus(runtime);
     if (hasWork) await this.#carryOut(worker, plan, runtime);
@@ -273,7 +273,7 @@ export class PodWorker implements WorkerHandle {
       counts.set(name, count);
       if (count > RUNS_KEPT && state !== 'running') await this.#deps.runtime.removeContainer(id);
     }
-    // Earlier sandboxes are removed together with the last run in them.
+    // An old sandbox is removed together with the last container run in it.
     const { containers = [], sandboxes = [] } = this.#view.runtime ?? {};
     for (const { id } of sandboxes.slice(1)) {
       if (!containers.some(({ sandboxId }) => sandboxId === id))

@@ -25,7 +25,7 @@ export interface WorkerHandle {
   kick(): void;
   /** To be called when the result of one of the pod's probes has changed. */
   onProbeResult(): void;
-  /** Writes the status even if it has not changed, because the object that had it was replaced. */
+  /** Writes the status even if it has not changed, because the API object was replaced. */
   reportAgain(): void;
   /** Evicts the pod with this grace period, which marks it as failed. */
   evict(why: Refusal, graceSeconds: number): void;

@@ -39,7 +39,7 @@ interface Probed {
 
 export interface ProberOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event'> {
   readonly hostIp: string;
-  /** A pod gets another pass when one of its results has changed. */
+  /** Used to trigger another pass for a pod when one of its probe results changes. */
   readonly workers: Pick<PodWorkers, 'onProbeResult'>;
 }
 

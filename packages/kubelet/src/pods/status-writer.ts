@@ -34,7 +34,7 @@ const CLEARABLE = [
  * Invariants
  *   STATUS-3  a status is only written to the right pod: the request has its uid as a precondition
  *   STATUS-4  if others have changed the status since, it is written again, for example after the node was considered dead
- *   STATUS-5  conditions of others stay as they are in the API, also those that the kubelet has not seen yet
+ *   STATUS-5  other components' conditions stay as they are in the API, including those that the kubelet has not seen yet
  */
 export class StatusWriter {
   readonly terminations = new Tally(
@@ -81,7 +81,7 @@ export class StatusWriter {
     await this.#pending.get(uid)?.running;
   }
 
-  /** To be called when the object that had the status was deleted. */
+  /** Call this when the API object that held the status has been deleted. */
   rewrite(uid: string): void {
     const entry = this.#pending.get(uid);
     if (entry !== undefined) entry.written = undefined;
@@ -124,7 +124,7 @@ export class StatusWriter {
       if (!isStatus(error, 'Conflict')) throw error;
       const { name, namespace, uid, resourceVersion } = known.metadata;
       const current = await this.#deps.client.get(Pod, { name, namespace }).catch((refusal: unknown) => {
-        // A kubelet may only read the pods of its node, so the name now belongs to another pod.
+        // A kubelet may only read the pods of its own node, so Forbidden means that the name now belongs to another pod.
         throw isStatus(refusal, 'Forbidden') ? error : refusal;
       });
       if (current.metadata.uid !== uid || current.metadata.resourceVersion === resourceVersion) throw error;
@@ -134,7 +134,7 @@ export class StatusWriter {
 
   async #patch(pod: PodObject, status: PodStatus): Promise<Pod> {
     const { name, namespace, uid, resourceVersion } = pod.metadata;
-    // A merge patch replaces the whole list, so it is only valid for the version from which the conditions of others were taken.
+    // A merge patch replaces the whole list, so it is only valid for the resourceVersion that the other conditions were read from.
     const conditions = mergeConditions(status.conditions, pod.status?.conditions);
     const cleared = Object.fromEntries(CLEARABLE.map((field) => [field, status[field] ?? null]));
     return this.#deps.client.patch(

@@ -7,7 +7,7 @@ import { runHandler } from './handlers.ts';
 /** The minimum for every container, even if hooks or other containers have used up the grace period, as in upstream. */
 const GRACE_SECONDS_MIN = 2;
 
-/** The stop of a pod's containers; `hurry` shortens the grace period of those that are still running. */
+/** An operation that stops a pod's containers. `hurry` shortens the grace period of those that are still running. */
 export interface StopInProgress {
   readonly done: Promise<void>;
   graceSeconds: number;

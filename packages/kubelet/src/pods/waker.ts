@@ -4,7 +4,7 @@ import type { Clock, Timer } from '@kubelab/component-base';
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 10_000;
 
-/** Decides when a pod is processed again, and delays the repetition of failed work. */
+/** Decides when a pod is processed again, and delays retries of failed work. */
 export class Waker {
   readonly #clock: Clock;
   readonly #kick: () => void;
@@ -39,7 +39,7 @@ export class Waker {
     this.after(delayMs);
   }
 
-  /** The same with a delay that doubles with each failure. */
+  /** Like `retryAfter`, but with a delay that doubles with each failure. */
   failed(what: string): void {
     const delayMs = Math.min((this.#delaysMs.get(what) ?? RETRY_MS_MIN / 2) * 2, RETRY_MS_MAX);
     this.#delaysMs.set(what, delayMs);

@@ -1,4 +1,4 @@
-/** Archives contain no digests, so an image that was loaded cannot be found by its digest. It gets this additional name. */
+/** Archives contain no digests, so a loaded image cannot be found by its digest. It gets an additional name in this repository instead. */
 const DIGEST_REPOSITORY = 'kubelab.dev/by-digest';
 
 export function digestName(image: string): string | undefined {

@@ -22,7 +22,7 @@ export async function createRuntime({ flags, nodeName, clock, podCidr }: Runtime
   }
   if (isCriEndpoint(endpoint)) {
     const { criRuntime } = await import('./cri/cri-runtime.ts');
-    // The root cgroup cannot contain containers, so the runtime uses a folder of its own there.
+    // Containers cannot be placed directly in the root cgroup, so the runtime uses its own parent cgroup in that case.
     const cgroupParent = flags['cgroup-root'] === '/' ? undefined : flags['cgroup-root'];
     const folders = { logRoot: flags['pod-logs-dir'], stateDir: flags['root-dir'] };
     return criRuntime({ ...folders, endpoint, nodeName, clock, cgroupParent });

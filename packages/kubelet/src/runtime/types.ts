@@ -29,7 +29,8 @@ export interface Runtime {
   createContainer(sandboxId: string, config: ContainerConfig): Promise<string>;
   startContainer(id: string): Promise<void>;
   /**
-   * Sends the image's stop signal, and kills the container after the grace period. A second call with less time shortens that of the first.
+   * Sends the image's stop signal, and kills the container after the grace period. A second call with a shorter grace period overrides the
+   * first.
    */
   stopContainer(id: string, gracePeriodSeconds: number): Promise<void>;
   removeContainer(id: string): Promise<void>;
@@ -166,7 +167,7 @@ export interface PodSandbox {
   readonly attempt: number;
   readonly isReady: boolean;
   readonly createdAtMs: number;
-  /** Empty with the host's network, and until the sandbox is ready. */
+  /** Empty for a host-network pod, and until the sandbox is ready. */
   readonly ip: string;
   /** The addresses of additional IP families. */
   readonly moreIps?: readonly string[] | undefined;
@@ -185,7 +186,7 @@ export interface Mount {
 export interface DeviceMapping {
   readonly hostPath: string;
   readonly containerPath: string;
-  /** Some of r, w and m. */
+  /** A combination of r (read), w (write) and m (mknod). */
   readonly permissions: string;
 }
 

@@ -5,7 +5,7 @@ import { sinkOf, write } from '../runtime/sinks.ts';
 import type { ContainerRecord, LogSinks, Runtime, StreamIo } from '../runtime/types.ts';
 import { flushed, HeldOutput } from './held-output.ts';
 
-/** Time that a client may need to attach to the container that it has started, on a busy machine. */
+/** How long a client on a busy machine may need to attach to a container that it has just started. */
 const JUST_STARTED_MS = 60_000;
 /** How long to wait for the live output to start arriving. */
 const SETTLE_MS = 100;
@@ -34,7 +34,7 @@ export class Attacher {
     this.#logReads.set(id, { bytes, atMs: this.#clock.now() });
   }
 
-  /** Whether the container can be attached to: it runs, or it has just run and nobody has seen its output. */
+  /** Whether a client can attach: the container is running, or it has just exited and no client has seen its output. */
   accepts(record: ContainerRecord): boolean {
     return record.state === 'running' || (record.state === 'exited' && this.#isNew(record));
   }
@@ -55,7 +55,7 @@ export class Attacher {
     return this.#clock.now() - startedAtMs < JUST_STARTED_MS;
   }
 
-  /** The live output is held back until the log has been sent, which may end within the live output. */
+  /** The live output is held back until the log has been sent, because the two may overlap. */
   async #attachFromStart(record: ContainerRecord, io: StreamIo, rest: Skipping): Promise<void> {
     const { id } = record;
     const sinceMs = this.#clock.now();
@@ -109,7 +109,7 @@ export class Attacher {
     await Promise.all([flushed(out.stdout), flushed(out.stderr)]);
   }
 
-  /** Waits a little for the end of the container; returns whether it has ended. */
+  /** Waits briefly for the container to exit, and returns whether it has. */
   async #ends(id: string): Promise<boolean> {
     for (let polls = 0; polls < END_POLLS_MAX; polls++) {
       const state = await this.#runtime.containerStatus(id).then(

@@ -85,7 +85,7 @@ export async function runForLog(
   );
 }
 
-/** If a container waits for its next run, the last one is the previous one. */
+/** While a container is waiting to restart, its last run counts as the previous one. */
 function previousOf(newest: ContainerRecord | undefined): ContainerRecord | undefined {
   return newest?.state === 'exited' ? newest : undefined;
 }

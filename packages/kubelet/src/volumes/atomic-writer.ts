@@ -30,7 +30,8 @@ const DATA = '..data';
  * Writes a payload atomically, so that readers see either all old or all new files. The files are in a separate folder, to which the
  * symlink `..data` points. It is replaced by one rename. The names in the volume are symlinks through `..data`. Upstream:
  * `volume/util/atomic_writer.go`.
- * The calls are synchronous: there are two dozen for each pod, and handing one to a thread costs several times as much as making it.
+ * The calls are synchronous: there are two dozen for each pod, and running one in a worker thread costs several times as much as the call
+ * itself.
  * Invariants
  *   VOL-1  no path of a payload leaves the volume
  */

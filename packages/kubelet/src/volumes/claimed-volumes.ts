@@ -67,7 +67,7 @@ export class ClaimedVolumes {
           mountOptions,
         })
       : await this.#pathOf(bound.volume);
-    // A hostPath keeps its owners; a local volume takes the pod's group.
+    // A hostPath volume keeps its ownership, but a local volume is changed to the pod's fsGroup.
     if (groupId !== undefined && local !== undefined && !isReadOnly && !isBlock)
       await takeOwnership(path, groupId, fsGroupChangePolicy);
     return asDevice(path);

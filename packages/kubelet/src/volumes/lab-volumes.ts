@@ -44,7 +44,7 @@ export async function cleanFolders(
  * The folders of volumes of the lab's own classes. They are created when a pod mounts them for the first time, and remain after the pod,
  * the kubelet and the node have ended.
  * Invariants
- *   LABVOL-1  a handle never leads out of the folder of its kind
+ *   LABVOL-1  a volume handle never resolves to a path outside its driver's folder
  */
 export class LabVolumes {
   readonly #options: LabVolumesOptions;

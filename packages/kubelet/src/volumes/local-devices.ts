@@ -19,7 +19,7 @@ export interface LocalDevice {
 /** Mounts the devices behind `local` volumes. An empty device gets a file system first. */
 export class LocalDevices {
   readonly #mounts: PodMounts;
-  /** Two pods that start together would both find the device empty. */
+  /** Without this lock, two pods that start together would both find the device empty. */
   readonly #turn = new Semaphore(1);
 
   constructor(rootDir: string) {
@@ -70,7 +70,7 @@ const QUIET: Readonly<Record<string, readonly string[]>> = {
 
 /** The type of the file system or partition table on a device; empty if there is nothing on it. */
 async function contentOf(device: string): Promise<string> {
-  // With exit code 2 nothing was found, and then there is no output either.
+  // Exit code 2 means that nothing was found, in which case there is no output.
   const script = 'blkid -p -s TYPE -s PTTYPE -o export "$1" || [ $? = 2 ]';
   return (await runCommand('sh', ['-c', script, 'sh', device])).trim();
 }

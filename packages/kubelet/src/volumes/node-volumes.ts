@@ -39,7 +39,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     guard: hostPathGuard(facts.ownPaths),
     sources: { objects, tokens, fields },
     labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
-    // The optional parts are still being loaded.
+    // Looked up lazily, because the optional parts are still being loaded.
     csi: () => parts.find(({ volumes }) => volumes !== undefined)?.volumes,
     devices: hasOwnMounts ? new BlockDevices(rootDir) : undefined,
     async openImage(pod, { name, image: { reference: image, pullPolicy: imagePullPolicy } = {} }) {

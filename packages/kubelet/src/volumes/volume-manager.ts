@@ -56,7 +56,7 @@ export type VolumePaths = ReadonlyMap<string, string>;
 /**
  * Provides the volumes of pods as folders on the node. The setup is idempotent, and repeating it updates data from the API.
  * Invariants
- *   VOL-2  a sub-path never leads out of its volume, even by symlinks
+ *   VOL-2  a sub-path never resolves to a path outside its volume, even through symlinks
  */
 export class VolumeManager {
   readonly #options: VolumeManagerOptions;
@@ -105,7 +105,7 @@ export class VolumeManager {
     if (volume.nfs !== undefined) return this.#nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []);
     if (volume.csi !== undefined)
       return (await this.#options.csi?.()?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
-    // Every pod has a volume with a token, which would cost two requests.
+    // If files are skipped, skip the token volume too: every pod has one, and it would cost two requests.
     const hasToken = volume.projected?.sources?.some((source) => source.serviceAccountToken !== undefined);
     if (this.skipsFiles && hasToken === true) return this.#folderOf(pod, volume);
     const payload = await volumePayload(pod, volume, sources);
@@ -134,7 +134,7 @@ export class VolumeManager {
     return folder;
   }
 
-  /** Removes the folders of deleted volumes of the lab's own classes, which an annotation of the Node names. */
+  /** Removes the folders that a Node annotation lists, which belong to deleted volumes of the lab's built-in storage classes. */
   async removeFolders(node: NodeObject): Promise<void> {
     const { client, labVolumes } = this.#options;
     if (labVolumes !== undefined) await cleanFolders(client, labVolumes, node);
@@ -343,7 +343,7 @@ function isAlwaysReadOnly(pod: PodObject, name: string): boolean {
   return emptyDir === undefined && hostPath === undefined && ephemeral === undefined;
 }
 
-/** A volume in memory counts for the pod's memory, so it may not be larger than that. */
+/** A memory-backed volume counts towards the pod's memory limit, so it may not be larger than that limit. */
 function memorySize(pod: PodObject, sizeLimit: string | number | undefined): number | undefined {
   const limits = [bytesOf(sizeLimit ?? 0), podLimits(pod)['memory'] ?? 0].filter((bytes) => bytes > 0);
   return limits.length === 0 ? undefined : Math.min(...limits);

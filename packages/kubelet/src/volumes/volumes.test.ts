@@ -91,7 +91,7 @@ describe('hostPath', () => {
     await assert.rejects(setUp(file, 'Socket'), /socket file/);
   });
 
-  test('contains handles names that start with dots', () => {
+  test('contains() handles names that start with dots', () => {
     assert.equal(contains('/a', '/a/..b'), true);
     assert.equal(contains('/a', '/a/../b'), false);
     assert.equal(contains('/a/b', '/a/bc'), false);

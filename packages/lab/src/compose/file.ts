@@ -150,7 +150,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
         volumes: [config, `./lab/images:${CONTAINER_PATHS.data}`, ENGINE_SOCKET],
       };
     case 'dashboard':
-      // The dashboard writes its URL with the access key to its log, because no command of kubelab prints it here.
+      // The dashboard logs its URL with the access key, because under Compose no kubelab command prints it.
       return {
         ...common,
         command: [...command, `--print-url=http://127.0.0.1:${PAGE_PORT_VARIABLE}`],

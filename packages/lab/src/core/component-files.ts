@@ -11,7 +11,7 @@ import { isPart } from './upstream.ts';
 export const KUBEADM_PKI = '/etc/kubernetes/pki';
 /** The only flag with a file that the component writes. */
 export const AUDIT_LOG = 'audit-log-path';
-/** In the value of a flag, stands for the address that the member listens on. */
+/** A placeholder in a flag's value for the address that the member listens on. */
 export const MEMBER_ADDRESS = '$(MEMBER_ADDRESS)';
 
 /** A file that a flag names. */
@@ -42,7 +42,7 @@ export function componentFiles(
   );
 }
 
-/** The member's own copy of a file in kubeadm's folder of certificates. Undefined for other paths. */
+/** The member's own copy of a file in kubeadm's certificate folder. Undefined for other paths. */
 export function ownPkiFile(path: string, config: string): string | undefined {
   if (!path.startsWith(`${KUBEADM_PKI}/`)) return undefined;
   return `${config}/pki/${path.slice(KUBEADM_PKI.length + 1).replaceAll('/', '-')}`;

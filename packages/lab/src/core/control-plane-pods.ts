@@ -65,7 +65,7 @@ export function fixedPodCidr(clusterCidr: string, nodeIndex: number): string {
 export interface MemberProgram {
   readonly command: readonly string[];
   readonly env?: readonly object[] | undefined;
-  /** The machine's folders that the program needs, mounted at the same path. Those it writes to are in `writable`. */
+  /** The host folders that the program needs, mounted at the same path. Folders that it writes to are listed in `writable`. */
   readonly folders: readonly string[];
   readonly writable: readonly string[];
 }

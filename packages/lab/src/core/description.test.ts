@@ -20,7 +20,7 @@ suite('the description of a lab', () => {
     );
   });
 
-  test('lets members that share a process stop alone, but not members that share a container', () => {
+  test('lets components that share a process be stopped individually, but not those that share a container', () => {
     assert.equal(memberOf(testPlan({ light: true }), 'etcd-1').canStopAlone, true);
     assert.equal(memberOf(testPlan({ light: true, driver: 'docker' }), 'etcd-1').canStopAlone, false);
   });

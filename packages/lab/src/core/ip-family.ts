@@ -38,7 +38,7 @@ const WIDE_POD_CIDRS: Readonly<Record<string, string>> = {
   [DEFAULT_POD_CIDRS.IPv6]: 'fd00:10:244::/54',
 };
 
-/** Widens the default pod networks for a lab of very many nodes. The wider ones contain them, so no node's network changes. */
+/** Widens the default pod networks for a very large lab. The wider ranges contain the default ones, so no node's network changes. */
 export function withRoomFor(nodeCount: number, clusterCidr: string): string {
   if (nodeCount <= NODES_MAX) return clusterCidr;
   return splitList(clusterCidr)

@@ -2,7 +2,7 @@
 
 /** kind's workloads in `kube-system`. A node runs the built-in component for as long as it has a pod of the workload. */
 export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;
-/** What other labs have and kind lacks. `ingress` includes the Gateway API. */
+/** The add-ons that other labs have but kind does not. `ingress` includes the Gateway API. */
 export const KIND_EXTRAS = ['ingress', 'load-balancer', 'metrics'] as const;
 
 export type KindWorkload = (typeof KIND_WORKLOADS)[number];

@@ -136,7 +136,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'tls-private-key-file': `${pki}/apiserver.key`,
     'service-cluster-ip-range': plan.serviceCidr,
     'service-account-issuer': issuer,
-    // An address that the engine assigns is not in the server's certificate.
+    // An address that the engine assigns is not in the server's certificate, so use the issuer's URL instead.
     'service-account-jwks-uri': member.address === undefined ? `${issuer}/openid/v1/jwks` : undefined,
     'service-account-key-file': `${pki}/sa.pub`,
     'service-account-signing-key-file': `${pki}/sa.key`,
@@ -156,7 +156,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
   });
 }
 
-/** Members that an earlier version planned have no metrics port. */
+/** Members that were planned by an earlier version have no metrics port. */
 function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string, string | undefined>> {
   const port = member.ports.metrics;
   if (port === undefined) return {};
@@ -213,7 +213,7 @@ function nodePortForwards(plan: LabPlan): string[] {
   );
 }
 
-/** The flags of a member that takes part in an election, followed by its `own`. */
+/** The flags of a member that takes part in leader election, followed by the flags in `own`. */
 function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own: FlagValues): string[] {
   // A single replica has no standby to take over, so with short timeouts it would needlessly lose its Lease on a busy machine.
   const isAlone = membersOf(plan, member.kind).length === 1;
@@ -230,7 +230,7 @@ function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own:
   });
 }
 
-/** Members that an earlier version planned have no port for health checks and metrics. */
+/** Members that were planned by an earlier version have no port for health checks and metrics. */
 function servingPort(member: MemberPlan) {
   return { 'bind-address': listenHost(member), 'secure-port': member.ports.https ?? 0 };
 }

@@ -3,7 +3,7 @@ import { hasKindObjects } from './kind-addons.ts';
 import { type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 import type { NodeSettings } from './settings.ts';
 
-/** An annotation of Nodes whose labels and taints were set. Later changes by users are kept. */
+/** Marks a Node whose labels and taints have been applied, so that later changes by users are kept. */
 const DONE = 'kubelab.dev/settings-applied';
 const ROLE = 'node-role.kubernetes.io/';
 
@@ -38,7 +38,9 @@ export interface MarkedNode {
   };
 }
 
-/** The merge patch for a Node that is new, otherwise undefined. A node without a role becomes a worker, which `kubectl get nodes` shows. */
+/**
+ * The merge patch for a new Node, or undefined for any other. A node without a role gets the worker role, as shown by `kubectl get nodes`.
+ */
 export function marksPatch(
   { metadata, spec }: MarkedNode,
   { labels = {}, taints = [], providerId }: NodeMarks,

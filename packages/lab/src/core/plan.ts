@@ -41,7 +41,7 @@ export const MEMBER_KINDS: readonly MemberKind[] = [
   'dashboard',
 ];
 
-/** Options that are copied from a request into the plan as they are. An existing lab keeps those that a later `up` does not set. */
+/** Options that are copied unchanged from a request into the plan. If a later `up` does not set an option, the lab keeps its value. */
 export interface LabOptions extends KubeProxyOptions {
   /** The loopback port of the proxy that has the administrator's identity, if one was requested. */
   readonly insecurePort?: number | undefined;
@@ -88,7 +88,7 @@ export interface LabPlan extends PartChoices, LabOptions, KindAddons {
   readonly runtime?: NodeRuntime | undefined;
   /** Present if the user installs the CNI plugin. */
   readonly cni?: 'none' | undefined;
-  /** The lab that this plan's only member, a node, has joined. */
+  /** The lab that this node has joined. The node is then the plan's only member. */
   readonly joined?: JoinedLab | undefined;
   /** Present in the lab of `docker compose up`. That plan is read from the engine for each command, and never stored. */
   readonly compose?: ComposeProject | undefined;
@@ -164,7 +164,7 @@ export interface JoinInfo extends NodeEnvironment {
   readonly registryForward?: string | undefined;
 }
 
-/** Part of the plan of a folder that holds a node of another lab. */
+/** In the plan of a node that joined another lab, this describes that lab. */
 export interface JoinedLab extends JoinInfo {
   /** The URL of the lab's API as the node reaches it, `https://host:port`. */
   readonly server: string;
@@ -207,7 +207,7 @@ export function findMember(plan: LabPlan, name: string): MemberPlan | undefined 
   return plan.members.find((member) => member.name === name);
 }
 
-/** What the lab's namespaces, cgroups, containers, volumes and kubeconfig context are named after. */
+/** The base name of the lab's namespaces, cgroups, containers, volumes and kubeconfig context. */
 export function machineName({ name, nameOnMachine }: Pick<LabPlan, 'name' | 'nameOnMachine'>): string {
   return nameOnMachine ?? name;
 }

@@ -53,7 +53,7 @@ export interface LabRequest extends LabOptions, KindAddons {
   readonly ipFamily?: LabIpFamily | undefined;
   /** Whether the control plane runs as static pods on nodes of its own. `nodes` then counts the other nodes. */
   readonly controlPlanePods?: boolean | undefined;
-  /** These replace the choices of an existing lab. Absent means unchanged. */
+  /** These replace an existing lab's choices. If absent, the choices are unchanged. */
   readonly parts?: PartChoices | undefined;
 }
 
@@ -144,7 +144,7 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     node: hosts + request.nodes,
     dashboard: 1,
   };
-  // With a fixed pod CIDR a node is Ready when it registers, which halves its writes. Only a new lab is sure to have all CIDRs free.
+  // With a fixed pod CIDR, a node is Ready as soon as it registers, which halves its writes. Only a new lab is sure to have all CIDRs free.
   const fixesPodCidrs = isNew && request.nodes > NODES_MAX && request.network === undefined;
   const added = MEMBER_KINDS.flatMap((kind) => {
     const have = countOf(plan, kind);

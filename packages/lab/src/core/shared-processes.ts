@@ -2,7 +2,7 @@ import type { DriverName, MemberKind } from './plan.ts';
 
 /** Up to this many nodes, each gets its own process, so that users can find it with `ps` and send it signals. */
 const OWN_PROCESSES_MAX = 5;
-/** A thousand nodes then use up to four cores, and one crashed process takes down too few nodes to slow down evictions. */
+/** With this size, a thousand nodes use up to four cores, and a crashed process does not take down enough nodes to slow down evictions. */
 const NODES_PER_PROCESS = 250;
 
 /** The members of a light lab run in the supervisor's process, because each extra process would add a third to the lab's memory. */

@@ -1,7 +1,7 @@
 import { describeLab } from './description.ts';
 import type { LabPlan, MemberKind, MemberPlan } from './plan.ts';
 
-/** A lab works with one member of each of these kinds. The others replace it when it fails. */
+/** A lab only needs one member of each of these kinds. The others take over when it fails. */
 const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
   'apiserver',
   'controller-manager',

@@ -9,7 +9,7 @@ export interface Clocks {
   readonly storeHeartbeatMs: number;
   readonly storeElectionMs: number;
   readonly leaderElection: { readonly lease: number; readonly renew: number; readonly retry: number };
-  /** The duration of a node's Lease, which the kubelet renews after each quarter of it. */
+  /** The duration of a node's Lease. The kubelet renews it four times per duration. */
   readonly nodeLease: number;
   readonly nodeStatusUpdate: number;
   readonly nodeMonitorPeriodMs: number;
@@ -20,11 +20,11 @@ export interface Clocks {
   readonly unreachableToleration: number;
   /** How long a pod stays on a node that reports itself as not ready. Its engine may just be starting. */
   readonly notReadyToleration: number;
-  /** Eviction slows down when at least this fraction of the nodes is unhealthy. It always takes more than two nodes. */
+  /** Eviction slows down when at least this fraction of the nodes is unhealthy, provided that more than two nodes are unhealthy. */
   readonly unhealthyZoneThreshold: number;
   /** The number of nodes per second whose pods are evicted. */
   readonly nodeEvictionRate: number;
-  /** The slower rate, which applies in zones larger than the size below. In smaller zones eviction stops. */
+  /** The slower eviction rate, for zones that are larger than the size in the next field. In smaller zones, eviction stops. */
   readonly secondaryNodeEvictionRate: number;
   readonly largeClusterSizeThreshold: number;
 }

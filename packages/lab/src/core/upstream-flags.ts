@@ -9,7 +9,7 @@ const ONLY_OURS: ReadonlySet<string> = new Set([
   'leader-elect-identity',
   // This flag is always added for upstream's controller manager, below.
   'use-service-account-credentials',
-  // Upstream's programs accept only one address, so they use the load balancer's from the kubeconfig.
+  // Upstream's programs accept only one address, so they use the load balancer's address from the kubeconfig.
   'master',
   // The member `addons-1` does this work.
   'cluster-dns-ip',

@@ -23,7 +23,7 @@ export interface OutsideStore {
 /** Extra flags that the user sets for each kind of member. */
 export type PartArgs = Readonly<Partial<Record<Part, Readonly<Record<string, string>>>>>;
 
-/** The paths of the machine that each kind of member sees, for the files in its extra flags. */
+/** The host paths that are mounted into each kind of member, for the files that its extra flags refer to. */
 export type PartMounts = Readonly<Partial<Record<Part, readonly NodeMount[]>>>;
 
 /** Which control plane components run upstream's programs, and their extra flags. A default lab has none of these fields. */
@@ -92,7 +92,9 @@ export function isSetByLab(part: Part, flag: string): boolean {
   return SET_BY_LAB[part].includes(flag.replaceAll('_', '-').replace(/^-+/, ''));
 }
 
-/** Applies the user's flags, which replace flags of the same name. Admission plugins are added to the lab's instead. */
+/**
+ * Applies the user's flags, which replace flags of the same name. Admission plugins are the exception: they are added to the lab's list.
+ */
 export function withArgs(words: readonly string[], args: Readonly<Record<string, string>> = {}): string[] {
   const isReplaced = (name: string) => Object.hasOwn(args, name) && name !== 'enable-admission-plugins';
   return [

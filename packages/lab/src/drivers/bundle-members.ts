@@ -23,7 +23,7 @@ const FILE_TIME_MS = 2000;
 /** Bundles a checkout's sources for the members of labs if they have changed since the last time. */
 export async function bundleMembers(): Promise<void> {
   if (process.env['KUBELAB_SOURCES'] !== undefined || !existsSync(BUNDLER)) return;
-  // The script `kubelab` only starts this file if it has found no change.
+  // The `kubelab` script only runs this bundle if the sources have not changed.
   if (process.argv[1] === join(BUNDLES, 'current/kubelab.js')) return;
   const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();

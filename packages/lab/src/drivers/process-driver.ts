@@ -16,7 +16,7 @@ import { bundleMembers } from './bundle-members.ts';
 import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';
 import { askSupervisor, type SupervisorRequest } from './supervisor-protocol.ts';
 
-/** The timeout is long for busy machines. A supervisor that fails exits, which is noticed immediately. */
+/** The timeout is long to allow for busy machines. If the supervisor fails, it exits, and that is noticed immediately. */
 const SUPERVISOR_START_MS = 60_000;
 const LAST_BYTES = 32 << 10;
 
@@ -41,7 +41,7 @@ export abstract class ProcessDriver implements Driver {
   async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
     await bundleMembers();
     await ensureSupervisor(lab);
-    // Members that share a process are named in one request, as there may be hundreds.
+    // Members that share a process are sent in a single request, because there may be hundreds of them.
     for (const group of Map.groupBy(members, ({ name, process }) => process ?? name).values()) {
       const [member = '', ...others] = group.map(({ name }) => name);
       await ask(lab, { op: 'start', member, others });

@@ -5,7 +5,7 @@ import type { LabPlan } from '../core/plan.ts';
 import { LabFolder } from '../folder/folder.ts';
 import { processSpec } from './process-spec.ts';
 
-test("upstream's programs reach the lab's networks without the shell's proxy, and keep its exceptions", (t) => {
+test("upstream's programs bypass the shell's proxy for the lab's networks, and keep the existing no_proxy entries", (t) => {
   const upstream = {
     etcd: '/etcd',
     apiserver: '/api',

@@ -54,7 +54,7 @@ export async function claimPlan(
     };
     if (!(await otherClaims(folder.path)).some((other) => overlap(added, other))) return plan;
     await withdrawClaim(folder.path);
-    // A random delay lets one of two colliding labs come first.
+    // A random delay breaks the tie between two colliding labs.
     await delay(Math.random() * 100);
   }
   throw new Error('could not reserve free ports, because other labs are starting at the same time');
@@ -76,7 +76,7 @@ async function requireFree(
   if (had?.ports.includes(port) === true) return;
   const owner = others.find((other) => other.ports.includes(port));
   const code = await listenError(port);
-  // The engine can publish ports such as 80, on which the user may not listen.
+  // The engine can publish privileged ports such as 80, even if the user cannot listen on them.
   if (
     owner === undefined &&
     (code === undefined || (code === 'EACCES' && describeDriver(driver).publishesPorts))

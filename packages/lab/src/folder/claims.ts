@@ -21,7 +21,7 @@ export interface Claim {
   readonly name?: string | undefined;
 }
 
-/** One folder for all users, as `$TMPDIR` may differ between labs. */
+/** One folder for all users, because `$TMPDIR` may differ between labs. */
 const CLAIMS_FOLDER = process.env.KUBELAB_CLAIMS ?? '/tmp/kubelab-claims';
 /** A claim is written before the lab's own state. After this time the state has to exist. */
 const PENDING_MS = 60_000;

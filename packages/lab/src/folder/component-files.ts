@@ -35,7 +35,7 @@ export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<
     const place = { mounts, labFolder: folder.path, config: folder.config(name) };
     for (const { flag, path, mount, link } of files) {
       const file = hostPathOf(mount, folder.path);
-      // An engine would create what is missing as a folder that belongs to root.
+      // If the file is missing, an engine would create it as a folder owned by root.
       if (flag === AUDIT_LOG && !existsSync(file)) {
         await mkdir(dirname(file), { recursive: true });
         await appendFile(file, '', { mode: 0o600 });
@@ -51,8 +51,8 @@ export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<
 }
 
 /**
- * The file on the machine that a process can use in place of `path`. If the file refers to other mounted files, this is a copy at `copy`
- * with their paths replaced. Otherwise it is the user's own file, so that the component sees changes to it.
+ * The host file that a process can use in place of `path`. If the file refers to other mounted files, this is a copy at `copy` in which
+ * their paths are replaced. Otherwise it is the user's own file, so that the component sees changes to it.
  */
 async function usableFile(path: string, copy: string, place: Place, depth = 0): Promise<string | undefined> {
   const mount = mountAt(place.mounts, path);

@@ -60,8 +60,8 @@ export function withMachineSettings(host: unknown, settings: EngineSettings): En
 }
 
 /**
- * The variables of the node's engine. Its proxies are those of the settings, or else those that the node was started with, as under
- * Compose. `ownNetworks` are reached without them. Pure.
+ * The environment variables of the node's engine. The proxies come from the settings, or else from the node's own environment, as under
+ * Compose. `ownNetworks` bypass the proxies. Pure.
  */
 export function engineEnvironment(
   { env = {} }: EngineSettings,
@@ -102,7 +102,7 @@ export async function readClientProxies(env = process.env): Promise<Proxies> {
   });
 }
 
-/** Returns undefined when there is no readable file. The machine's engine reports errors in it. */
+/** Returns undefined if the file cannot be read. Reporting errors in the file is left to the machine's engine. */
 async function readJson(path: string): Promise<unknown> {
   try {
     return JSON.parse(await readText(path)) as unknown;

@@ -141,7 +141,7 @@ export class LabFolder {
     return `${file?.ino} ${file?.ctimeMs}`;
   }
 
-  /** Reads the copy of a damaged state, which is enough to remove the lab. */
+  /** Reads the backup copy of the state. If the state is damaged, the copy is enough to remove the lab. */
   async readCopy(): Promise<LabState | undefined> {
     return parseState((await this.#readText(COPY_FILE)) ?? '');
   }

@@ -30,7 +30,7 @@ export class ImageStore {
     return join(this.#folder, image.file);
   }
 
-  /** Adds an archive under every name that it carries, and returns the names. */
+  /** Adds an archive under every image name that it contains, and returns the names. */
   async add({ path: archive, images }: EngineArchive): Promise<string[]> {
     const names = images.flatMap(({ tags }) => tags);
     // Tools such as Tilt load several images at the same time.

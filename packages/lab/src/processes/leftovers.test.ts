@@ -13,7 +13,7 @@ for (const [how, startOf] of [
   ["this system's way", startTimeOf],
   ['ps, as on macOS', startTimeByPs],
 ] as const) {
-  test(`with ${how}, a recorded process is killed, and one that only reuses a pid is spared`, async (t) => {
+  test(`with ${how}, a recorded process is killed, but an unrelated process that reuses its pid is not`, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kubelab-leftovers-'));
     const sleeper = () => spawn('sleep', ['60'], { detached: true, stdio: 'ignore' });
     const [left, stranger] = [sleeper(), sleeper()];

@@ -8,8 +8,9 @@ type Digests = Readonly<Record<string, string>>;
 export type DigestsByPlace = Readonly<Record<string, Digests>>;
 
 /**
- * First recovers from a killed reset, whose staging folder may hold the only copy of a volume. A reset passes its own folder as `$1`, and
- * removes the others. A save removes none, because it may be the undo of a reset that has already staged its files.
+ * First recovers from a killed reset, whose staging folder may hold the only copy of a volume. A reset passes its own staging folder as
+ * `$1`, and the other staging folders are removed. A save removes none, because it may be the undo save of a reset that has already staged
+ * its files.
  */
 const DIGESTS = `[ -e "$0" ] || exit 0
 cd "$0" || exit 2
@@ -51,7 +52,7 @@ export const archiveOf = (place: string) => `${place}.tar`;
 /** Writes one archive into the folder for each node or shared location that has volumes. */
 export async function saveFiles(places: readonly Place[], folder: string): Promise<DigestsByPlace> {
   const saved = await atEach(places, async (place) => {
-    // A file that changes between the digest and the archive counts as changed at each reset, which does no harm.
+    // If a file changes between computing the digest and writing the archive, every reset treats it as changed, which is harmless.
     const digests = await digestsAt(place);
     if (Object.keys(digests).length === 0) return [];
     await pack(place, Object.keys(digests), join(folder, archiveOf(place.name)));
@@ -67,7 +68,7 @@ export interface ChangedVolumes {
 }
 
 /**
- * Restores the volumes of one save. Disposing of it removes what was staged and not used.
+ * Restores the volumes of one save. Disposing of it removes unused staged files.
  * RESET-4: a volume has either all of its old files or all of the saved ones, because they are unpacked beside it and renamed into place.
  */
 export class VolumeRestore implements AsyncDisposable {
@@ -111,7 +112,7 @@ export class VolumeRestore implements AsyncDisposable {
     });
   }
 
-  /** What cannot be removed now is removed by the next reset. */
+  /** Anything that cannot be removed now is removed by the next reset. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(
       [...this.#staged.values()].map(({ place }) =>

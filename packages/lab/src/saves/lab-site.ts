@@ -51,7 +51,8 @@ async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[
     await writeNodeFiles(lab);
     await driver.prepare(lab, () => undefined);
   }
-  // Processes are reconnected before the start, because the signal would kill one that is still starting. Containers must run first.
+  // Reconnect processes before starting them, because the signal would kill one that is still starting. Containers have to be running
+  // before they can be reconnected.
   if (hasSupervisor) await reconnect();
   if (down.length > 0) await driver.start(lab, down);
   if (!hasSupervisor) await reconnect();

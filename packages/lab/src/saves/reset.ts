@@ -47,7 +47,7 @@ export interface ResetOptions {
   readonly revived: readonly Revived[];
   readonly sinceMs: number;
   readonly restartsPods: boolean;
-  /** How long nodes and pods may each take to be Ready. */
+  /** The timeout for nodes to become Ready, and separately for pods. */
   readonly waitMs: number;
 }
 
@@ -191,7 +191,7 @@ export class Reset {
     const hasUnbound = podsWhere(saved, ({ spec }) => spec.nodeName === undefined).length > 0;
     const elected: MemberKind[] = hasUnbound ? ['controller-manager', 'scheduler'] : ['controller-manager'];
     this.#release = await site.hold([...elected, 'addons']);
-    // Their successors need not wait for these Leases to expire.
+    // Delete the Leases, so that the next leaders do not have to wait for them to expire.
     await store.write(elected.map((kind) => ({ key: `${LEASES}kube-system/kube-${kind}` })));
   }
 

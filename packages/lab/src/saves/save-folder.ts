@@ -31,7 +31,7 @@ export interface Save {
   readonly data: string;
   /** The SHA-256 of each file in that folder. Saves of earlier versions have none. */
   readonly checksums?: Readonly<Record<string, string>>;
-  /** Set if a reset made this save, and not a user. */
+  /** Set if the save was created by a reset rather than by a user. */
   readonly isUndo?: true;
 }
 
@@ -165,7 +165,7 @@ export class SaveFolder {
     await this.#sweep(data);
   }
 
-  /** Replaces a save that has the new name. */
+  /** Overwrites an existing save with the new name. */
   async rename(from: string, to: string): Promise<void> {
     const replaced = await this.#dataNamed(to);
     await rename(this.#fileOf(from), this.#fileOf(to));

@@ -59,7 +59,7 @@ export function writeState(site: Site, contents: SaveContents, places: readonly 
   return site.saves.write(contents, (folder) => saveFiles(places, folder));
 }
 
-/** For a lab that no command waits for: makes the first save as soon as all nodes are Ready and have their labels. */
+/** For a lab that no command is waiting on. Creates the first save as soon as all nodes are Ready and have their labels. */
 export async function saveWhenReady(site: Site, signal: AbortSignal): Promise<void> {
   // The etcd members may start later than the caller.
   while (!(await nodesReady(site, signal).catch(() => false))) await delay(RETRY_MS, undefined, { signal });

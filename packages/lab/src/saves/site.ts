@@ -4,14 +4,14 @@ import type { Place } from './volume-archive.ts';
 import type { SaveFolder } from './save-folder.ts';
 import type { GatewayAccess } from './store-gateway.ts';
 
-/** A lab as saves and resets need it. The command and the supervisor know its plan; the image server only knows its containers. */
+/** The view of a lab that saves and resets need. The CLI and the supervisor know the plan; the image server only knows the containers. */
 export interface Site {
   readonly saves: SaveFolder;
   access(): Promise<GatewayAccess>;
   /** The lab's own nodes by name. */
   nodes(): Promise<Readonly<Record<string, NodeSettings>>>;
   places(): Promise<readonly Place[]>;
-  /** Starts, resumes and reconnects all members that need it, apart from those named. */
+  /** Starts, resumes and reconnects members as needed, apart from those in `except`. */
   revive(except?: readonly string[]): Promise<readonly Revived[]>;
   /** Kills the members of these kinds, and returns the function that starts them again. */
   hold(kinds: readonly MemberKind[]): Promise<() => Promise<void>>;

@@ -10,7 +10,7 @@ import { SaveFolder } from './save-folder.ts';
 import type { Site } from './site.ts';
 import { withUndo } from './undo.ts';
 
-test('RESET-5 the saved undo survives failed resets, failed undos and resets that change nothing', async (t) => {
+test('RESET-5 the undo save survives failed resets, failed undos and resets that change nothing', async (t) => {
   // A fake, empty etcd. Its revision represents the state of the lab.
   let revision = 0;
   const etcd = createServer((_, response) => response.end(JSON.stringify({ header: { revision } })));

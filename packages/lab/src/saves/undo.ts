@@ -1,6 +1,7 @@
 /**
  * Saves the current state before a reset, so that the reset can be undone.
- * RESET-5: `before-reset` is never replaced by the state that an unfinished reset left, or while a reset to it may have to be repeated.
+ * RESET-5: `before-reset` is never overwritten with the state left by an unfinished reset, or while a reset to `before-reset` may still
+ * have to be repeated.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,7 +20,7 @@ export interface UndoOptions {
 }
 
 export interface Target {
-  /** Absent for a past revision. */
+  /** Absent if the target is a past revision. */
   readonly name?: string;
   readonly objects: Objects;
   /** Whether the reset changes volumes or the list of nodes. */
@@ -62,7 +63,7 @@ export async function withUndo<T>(
     );
 
   const successor = isUndoing ? (unfinished ?? undo ?? '') : '';
-  // On a full disk the file is created without its content, which is enough to protect the undo.
+  // On a full disk the file is created empty, which is enough to protect the undo save.
   if (successor !== unfinished) await writeFile(mark, successor, { flush: true }).catch(() => undefined);
   const outcome = await reset().catch((error: unknown) => {
     if (undo !== undefined) options?.tell(`The reset failed. The state before it is saved as "${undo}".`);

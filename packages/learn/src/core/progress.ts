@@ -5,10 +5,10 @@ import { table } from './terminal-text.ts';
 export const PROGRESS_VERSION = 1;
 
 export interface StepProgress {
-  /** When the step was first passed, and how many seconds after it was shown. */
+  /** When the step was first passed, and how many seconds after it was first shown. */
   readonly passedAt?: string;
   readonly seconds?: number;
-  /** Whether the learner asked for these before passing. */
+  /** Whether the learner asked for the hint or the solution before passing. */
   readonly usedHint?: boolean;
   readonly usedSolution?: boolean;
 }

@@ -75,7 +75,7 @@ export function riskNotice(lessons: readonly LessonFiles[], driver: Driver): str
   ].join('\n');
 }
 
-/** Each finding once, with the first file that has it. Privileges come before host paths. */
+/** Lists each finding once, with the first file that contains it. Privileges come before host paths. */
 export function findRisks(files: LessonFiles['files']): string[] {
   const privileges = new Map<string, string>();
   const paths = new Map<string, string>();

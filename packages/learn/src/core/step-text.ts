@@ -65,8 +65,8 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
 }
 
 /**
- * The file to save a manifest in: one that was just opened in an editor and is used later, or one that the next commands apply without
- * writing.
+ * The file to save a manifest in: one that was just opened in an editor and is used later, or one
+ * that the following commands apply but never create.
  */
 function fileFor(before: string, later: readonly string[]): string | undefined {
   const [, edited] = EDITED_FILE.exec(before) ?? [];

@@ -8,7 +8,7 @@ _kubectl_words() {
   read -ra words <<<"$line"
   [[ $line != *' ' ]] || words+=('')
   answers=$(kubectl __completeNoDesc "${words[@]:1}" 2>/dev/null)
-  # The last line is ":N", where the flag with the value 2 suppresses the space after the word.
+  # The last line is ":N", where N is a bit mask. The bit with the value 2 suppresses the space after the word.
   [[ $answers =~ :([0-9]+)$ ]] && ((BASH_REMATCH[1] & 2)) && compopt -o nospace
   local typed=${words[-1]##*=}
   mapfile -t COMPREPLY < <(compgen -W "$(sed '/^:/d; s/[^[:alnum:]/:=.,_-]//g' <<<"$answers")" -- "$typed")

@@ -3,7 +3,8 @@
 set -e
 lesson=${0%/kit/*}
 
-# Terminals stay open, because a lesson may be started from one. Their child processes have the variable, but the shells do not.
+# Terminals stay open, because a lesson may be started from one. Only their child processes have
+# KUBELAB_LESSON set, not the shells themselves.
 for environ in $(grep -ls KUBELAB_LESSON=1 /proc/[0-9]*/environ); do
   pid=${environ#/proc/}
   kill -KILL "${pid%/*}" 2>/dev/null || true
@@ -31,7 +32,7 @@ mkdir -m 700 "$lesson/files/root/.kube"
 cp "$lesson/kit/kubeconfig" "$lesson/files/root/.kube/config"
 printf 'set nocompatible expandtab tabstop=2 shiftwidth=2 backspace=2\n' >"$lesson/files/root/.vimrc"
 
-# Lessons call these by name, and not every machine has them.
+# Lessons call these programs by name, and not every machine has them.
 mkdir -p "$lesson/kit/spare"
 for tool in vi wget watch nc nslookup less bc xxd ping; do
   ! command -v busybox >/dev/null || ln -sf "$(command -v busybox)" "$lesson/kit/spare/$tool"

@@ -12,7 +12,9 @@ import { ended, Machine, start } from '../machine.ts';
 import { addTrusted } from '../records.ts';
 import type { ViewFeed } from './view-feed.ts';
 
-/** Handles a button of the lesson pane, which is a verb of `kubelab learn` or a lesson's name. False means that the step is not done. */
+/**
+ * Handles a button in the lesson pane. The button is a `kubelab learn` subcommand or a lesson name. Returns false if the step is not done.
+ */
 export type Press = (
   pressed: { readonly button: string; readonly skips: boolean },
   tell: (text: string) => void,
@@ -152,7 +154,7 @@ export class Calls {
     return {
       input: (text) => this.#write(child, text),
       size(columns, rows) {
-        // Resizing a window sends many sizes, so only the latest is applied.
+        // Resizing a window sends many size updates, so only the latest is applied.
         const size = (wanted = [String(columns), String(rows)]);
         sizing = sizing.then(() => (size === wanted ? order('size', ...size) : undefined));
       },
@@ -166,7 +168,7 @@ export class Calls {
     else stdin.write(text, this.#caller.encoding);
   }
 
-  /** Sends the process's output and its end to the caller. */
+  /** Sends the process's output and exit status to the caller. */
   #follow(id: number, child: ChildProcessWithoutNullStreams): ChildProcessWithoutNullStreams {
     const pass = async (output: Readable, kind: 'data' | 'error') => {
       for await (const text of output.setEncoding(this.#caller.encoding) as AsyncIterable<string>)

@@ -77,7 +77,7 @@ export class Endpoints {
     );
   }
 
-  /** Moves on from a channel that failed, unless another caller has done so already. */
+  /** Switches from a failed channel to the next endpoint, unless another caller has already done so. */
   moveOnFrom(failed: Channel, why: unknown): void {
     if (this.#closed || failed !== this.current || this.#channels.length === 1) return;
     this.#current = (this.#current + 1) % this.#channels.length;
@@ -152,10 +152,10 @@ export class Endpoints {
         // CANCELLED that does not come from the caller means that the server was shut down during the call.
         const isCutOff = isRpcError(error, 'CANCELLED') && options.signal?.aborted !== true;
         const isHung = isRpcError(error, 'DEADLINE_EXCEEDED') && timeoutMs < leftMs;
-        // Even where a write cannot be repeated, its failure shows that this endpoint is down.
+        // Even if a write cannot be retried, its failure shows that this endpoint is down.
         if (isCutOff || isDiskFull(error) || isRpcError(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED'))
           this.moveOnFrom(channel, error);
-        // Another member may have room on its disk. If none has, the caller gets the error at once.
+        // Another member may still have disk space. If none does, the caller gets the error immediately.
         const hasOthers = isDiskFull(error) && attempt + 1 < this.#channels.length;
         const isSafe = isRetryable(error) || hasOthers || (kind === 'read' && (isHung || isCutOff));
         if (!isSafe || this.#closed) throw error;

@@ -39,7 +39,7 @@ export interface WatchHandlers {
 
 const BACKOFF_MIN_MS = 20;
 const BACKOFF_MAX_MS = 500;
-/** Time after which the watch is tried on another member if this one has not confirmed it. */
+/** If a member has not confirmed the watch within this time, the watch is retried on another member. */
 const CREATE_TIMEOUT_MS = 4000;
 
 /** One watch, which resumes across reconnects. */

@@ -85,12 +85,12 @@ export class Connection {
     this.#callCount--;
   }
 
-  /** Counts a response that the client has not read yet. */
+  /** Adds a response to the bytes that the client has not read yet. */
   unread(bytes: number): void {
     this.#unreadBytes += bytes;
   }
 
-  /** Counts a response as read, also if the client never will because it has disconnected. */
+  /** Counts a response as read, even if the client has disconnected and will never read it. */
   read(bytes: number): void {
     this.#unreadBytes -= bytes;
     if (this.#waiting.length === 0 || this.#unreadBytes > UNREAD_BYTES_MAX / 2) return;

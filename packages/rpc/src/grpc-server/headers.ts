@@ -23,7 +23,7 @@ export function timeoutMsOf(header: string | undefined): number | undefined {
 
 const MS_OF_UNIT: Readonly<Record<string, number>> = { H: 3.6e6, M: 6e4, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** The trailers that end a call. With `TRAILERS_ONLY` before them they are its whole response. */
+/** The trailers that end a call. Combined with `TRAILERS_ONLY`, they form a complete response. */
 export function trailersOf({ code, details }: { code: number; details: string }): OutgoingHttpHeaders {
   return {
     'grpc-status': String(code),
@@ -32,8 +32,8 @@ export function trailersOf({ code, details }: { code: number; details: string })
 }
 
 /**
- * gRPC's percent-encoding: printable ASCII except `%` stays, every other byte of the UTF-8 text becomes `%XX`. So do spaces at the ends,
- * which HTTP/2 does not allow there.
+ * gRPC's percent-encoding: printable ASCII except `%` is unchanged, and every other byte of the UTF-8 text becomes `%XX`. Leading and
+ * trailing spaces are encoded too, because HTTP/2 does not allow them.
  */
 export function percentEncoded(message: string): string {
   const text = message.slice(0, MESSAGE_LENGTH_MAX);

@@ -29,7 +29,7 @@ export class MessageReader {
   readonly #bytesMax: number;
   /** The value of the header `grpc-encoding`; only `gzip` is supported. */
   readonly #encoding: string | undefined;
-  /** The start of an incomplete message, in a single buffer however small the chunks are. */
+  /** The start of an incomplete message, kept in a single buffer regardless of how small the chunks are. */
   #held = NOTHING;
   #heldBytes = 0;
   /** Size of the incomplete message with its prefix; 0 while the prefix is incomplete too. */

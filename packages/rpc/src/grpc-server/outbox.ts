@@ -13,7 +13,7 @@ export class Outbox {
   readonly #traffic = new Traffic();
   #senders: Sender[] = [];
 
-  /** Called once per sender and turn. */
+  /** Called once per sender in each event loop iteration. */
   add(sender: Sender): void {
     if (this.#traffic.isFirstOfFew()) {
       sender.flush();

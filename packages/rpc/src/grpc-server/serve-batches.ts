@@ -21,7 +21,7 @@ export async function serveBatches(
   });
   stream.write({ id: 0 });
   for await (const { calls } of stream) {
-    // A client that does not read its responses gets no further ones.
+    // Apply backpressure: send no further responses until the client has read the earlier ones.
     await stream.drained();
     if (stream.isOver) return;
     for (const request of calls) {

@@ -96,7 +96,7 @@ export class GrpcServer {
     this.#handshakeTimeoutMs = options.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS;
     this.#http1 = http.createServer(options.onHttp ?? upgradeRequired);
     this.#http1.on('clientError', rejectMalformedRequest);
-    // This server never listens itself, and only looks for slow requests after it has emitted 'listening'.
+    // Node only enforces request timeouts after the 'listening' event. This server never listens itself, so emit the event here.
     this.#http1.emit('listening');
     if (options.onUpgrade !== undefined) this.#upgradeBy(options.onUpgrade);
     this.#http2.on('session', (session) => this.#connected(session));

@@ -5,7 +5,7 @@ import type { Method } from './methods.ts';
 
 type StreamMethod = Exclude<Method, { kind: 'unary' }>;
 
-/** Number of requests that are read ahead of the handler; further ones stay with the client. */
+/** The number of requests that are read ahead of the handler. Further ones are held back by flow control. */
 const WAITING_MAX = 16;
 
 /** A call with any number of messages in at least one direction. */

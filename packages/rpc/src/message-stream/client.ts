@@ -14,7 +14,10 @@ export interface MessageStreamOptions {
   /** The protocol that the connection is upgraded to (`Upgrade`). */
   readonly protocol: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** Interval of pings. The connection ends if the server has not answered one by the time of the next, or takes that long to accept. */
+  /**
+   * The ping interval. The connection is closed if a ping is still unanswered when the next one is due, or if the server takes this long to
+   * accept the upgrade.
+   */
   readonly keepaliveTimeMs: number;
   readonly onOpen: () => void;
   /** Reports the round-trip time of each ping. */

@@ -19,7 +19,7 @@ import type {
 import type { AnyNode, NodeInfo } from './node-info.ts';
 import type { AnyPod, PodInfo } from './pod-info.ts';
 
-/** The reason why a node was rejected, or all nodes if `filter` returns this itself. */
+/** The reason why a node was rejected. If `filter` returns a Rejection directly, it applies to all nodes. */
 export interface Rejection {
   /** Upstream's text, e.g. `Insufficient cpu`. The FailedScheduling event shows how many nodes have each reason. */
   readonly reasons: readonly string[];

@@ -20,7 +20,9 @@ export type GangState =
   /** The pods are scheduled one by one, like any others. */
   | { readonly is: 'no-gang' }
   | { readonly is: 'waiting'; readonly why: string }
-  /** Number of further pods that have to be placed together, in one of the domains if there are some. */
+  /**
+   * `missing` is the number of pods that still have to be placed together. If `domains` is set, they must all be in one of those domains.
+   */
   | { readonly is: 'complete'; readonly missing: number; readonly domains?: readonly TopologyDomain[] };
 
 /** The nodes with the same value of a label, such as those in one rack. */

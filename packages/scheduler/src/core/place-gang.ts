@@ -24,7 +24,7 @@ export interface GangPlaces {
   readonly left: readonly { readonly queued: QueuedPod; readonly diagnosis: Diagnosis }[];
 }
 
-/** Simulates scheduling all pods of a gang now, in the first domain that fits the most of them. */
+/** Simulates scheduling all pods of a gang, and picks the domain that fits the most pods. The first domain wins a tie. */
 export function placeGang(
   pods: readonly QueuedPod[],
   domains: Extract<GangState, { is: 'complete' }>['domains'],

@@ -78,7 +78,7 @@ export class TopologyCounts {
   get isEmpty(): boolean {
     return this.#counts.size === 0;
   }
-  /** The counts of all pairs that the node has. */
+  /** Yields the count of each topology key and value that matches the node's labels. */
   *pairsOn(node: NodeLike): Generator<number> {
     for (const [pair, count] of this.#counts) {
       const equals = pair.indexOf('=');

@@ -31,7 +31,7 @@ export interface Candidate {
 
 export type PreemptionPlan = Candidate | { readonly nodeName?: undefined; readonly message: string };
 
-/** Upstream's defaults for the number of nodes that are compared. Each costs a run of the filters for every pod that could be removed. */
+/** Upstream's defaults for how many candidate nodes are compared. Each candidate costs one filter run per pod that could be removed. */
 const CANDIDATES_PERCENTAGE = 10;
 const CANDIDATES_MIN = 100;
 
@@ -91,8 +91,8 @@ function victimsOn(
   const verdict = check(trial, pod, input);
   if (verdict !== undefined) return verdict;
 
-  // Starts with all of them removed, then keeps as many as still fit: first those whose budget would be violated, then the most important
-  // ones.
+  // Start with all lower-priority pods removed, then add back as many as still fit: first those whose budget would be violated, then the
+  // others by importance.
   const { violating, others } = splitByBudgets(lesser, input.cluster.objects);
   const victims: PodInfo[] = [];
   let violationCount = 0;
@@ -145,8 +145,8 @@ function startOf({ pod }: PodInfo): number {
 }
 
 /**
- * Prefers the candidate that does the least harm: the fewest violated budgets, then the lowest highest priority, the lowest sum of
- * priorities, the fewest victims, and the victims that started last.
+ * Prefers the candidate that does the least harm: the fewest violated budgets, then the lowest priority of the most important victim, the
+ * lowest sum of priorities, the fewest victims, and the victims that started last.
  */
 function compareCandidates(a: Candidate, b: Candidate): number {
   const highest = ({ victims }: Candidate) => victims[0]?.priority ?? Number.NEGATIVE_INFINITY;

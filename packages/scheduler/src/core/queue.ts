@@ -131,8 +131,8 @@ export class SchedulingQueue {
   }
 
   /**
-   * Moves the pods that the event may help, and returns their number. `mayAccept` can rule out single rules and pods, if more is known
-   * about the event.
+   * Moves the pods that the event may help, and returns their number. If more is known about the event, `mayAccept` can tell that a plugin
+   * would still reject a pod.
    */
   moveOn(
     event: ClusterEvent,

@@ -2,7 +2,7 @@ import type { PodInfo } from '../core/pod-info.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { RuleScores, Verdict } from '../core/select-node.ts';
 
-/** The result of one attempt to schedule a pod. If it has no node, the verdicts of the rules are derived on request. */
+/** The result of one attempt to schedule a pod. If no node was found, the rules' verdicts are computed on demand. */
 export interface Decision {
   readonly info: PodInfo;
   readonly timeMs: number;

@@ -30,7 +30,7 @@ suite('scheduler decisions', () => {
     }
   });
 
-  test('questions are replaced by answers, other entries are kept, and nothing is written without a question', () => {
+  test('explain requests are replaced by answers, other entries are kept, and nothing is written without a request', () => {
     const table = { pod: 'default/web', time: '', nodes: [], advice: [] } satisfies PlacementTable;
     const explain = (key: string) => (key === 'default/web' ? table : undefined);
     assert.equal(answered({ 'answer-a': 'null', note: 'x' }, explain), undefined);

@@ -18,7 +18,7 @@ export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
     : `It waits until resource claims are created from its templates: ${claims.join(', ')}.`;
 }
 
-/** The cause of a failed attempt that running the profile's filters again would not reveal. */
+/** Returns why an attempt failed, if running the profile's filters again would not reveal the cause. */
 export function obstacleOf(
   { preFilter, verdicts }: Diagnosis,
   rules: ReadonlySet<string>,

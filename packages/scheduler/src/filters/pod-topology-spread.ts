@@ -5,7 +5,7 @@ import { type DefaultConstraint, type SpreadConstraint, spreadConstraints } from
 
 const REASON = "node(s) didn't match pod topology spread constraints";
 
-/** Hard constraints (DoNotSchedule): no domain may have more than maxSkew pods more than the emptiest one. */
+/** Hard constraints (DoNotSchedule): a domain's pod count may exceed that of the emptiest domain by at most maxSkew. */
 export const podTopologySpreadWith = (defaults: readonly DefaultConstraint[] = []): FilterPlugin => ({
   name: 'PodTopologySpread',
   wakesOn: ['NodeAdd', 'NodeLabel', 'NodeTaint', 'AssignedPodAdd', 'AssignedPodUpdate', 'AssignedPodDelete'],

@@ -5,7 +5,7 @@ export interface ResourceWeight {
   readonly weight?: number;
 }
 
-/** A point of the function from a node's utilization in percent to a score from 0 to 10. */
+/** One point on the curve that maps a node's utilization (in percent) to a score from 0 to 10. */
 export interface UtilizationScore {
   readonly utilization: number;
   readonly score: number;
@@ -19,7 +19,7 @@ interface Strategy {
 }
 
 const CPU_AND_MEMORY: readonly ResourceWeight[] = [{ name: 'cpu' }, { name: 'memory' }];
-/** Other resources only count for pods that request them. */
+/** These resources are scored for every pod. Others are only scored for pods that request them. */
 const OF_EVERY_POD = new Set(['cpu', 'memory', 'ephemeral-storage']);
 /** Configurations use scores from 0 to 10. */
 const SCORE_SCALE = SCORE_MAX / 10;

@@ -27,7 +27,10 @@ export const podTopologySpreadScore = podTopologySpreadScoreWith();
 interface SpreadInput {
   readonly cluster: ClusterView;
   readonly nodes: readonly NodeInfo[];
-  /** Explicit constraints leave out nodes without all their keys; upstream's defaults must also work on nodes without zones. */
+  /**
+   * Whether to skip nodes that lack any topology key. True for explicit constraints; upstream's defaults must also work on nodes without
+   * zones.
+   */
   readonly needsAllKeys: boolean;
 }
 

@@ -77,7 +77,7 @@ async function reserveVolume(
   await client.patch(PersistentVolume, { name: volume.metadata.name }, patch, { type: 'merge' });
 }
 
-/** Writes the node into claims that wait for their first consumer, and waits until they are bound. */
+/** Sets the selected node on claims that wait for their first consumer, and waits until they are bound. */
 export function volumePreBind(client: KubeClient, objects: ClusterObjects, clock: Clock): PreBindPlugin {
   const openClaims = (pod: AnyPod) =>
     claimNames(pod).filter((name) => {

@@ -81,8 +81,8 @@ export class SpdyConnection {
   }
 
   /**
-   * Closes the connection. A server gives the client some time to close first, because Go's clients lose unread data if the connection ends
-   * before.
+   * Closes the connection. A server gives the client some time to close first, because Go's clients lose unread data if the server closes
+   * first.
    */
   async close(): Promise<void> {
     if (this.#isOver) return;
@@ -209,7 +209,7 @@ export class SpdyConnection {
     const stream = this.#streams.get(streamId);
     this.#consumed += payload.length;
     if (this.#consumed >= UPDATE_BYTES_MIN) {
-      // The session's window is always kept open, because each stream has its own and a limited buffer.
+      // The session's window is always kept open, because each stream has its own window and a limited buffer.
       this.#post(windowUpdateFrame(0, this.#consumed));
       this.#consumed = 0;
     }
@@ -310,8 +310,8 @@ export class SpdyStream extends Duplex {
   }
 
   /**
-   * To be called when the other end has reset the stream. Go's servers end all their streams in this way, so what has arrived before can
-   * still be read.
+   * Call this when the other end has reset the stream. Go's servers end all their streams this way, so data that arrived earlier can still
+   * be read.
    */
   reset(status: number): void {
     this.#isReset = true;

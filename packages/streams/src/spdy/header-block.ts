@@ -43,7 +43,7 @@ export class HeaderDecoder {
     this.#inflate.on('error', () => undefined);
   }
 
-  /** Throws SpdyError. Names are in lower case, as SPDY requires. Of several values the first one counts. */
+  /** Throws SpdyError. Names are in lower case, as SPDY requires. If a header has several values, the first one is used. */
   async decode(block: Buffer): Promise<Headers> {
     const chunks: Buffer[] = [];
     let length = 0;

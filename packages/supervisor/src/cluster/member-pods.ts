@@ -14,7 +14,7 @@ import {
 
 const PODS = '/api/v1/namespaces/kube-system/pods';
 const OURS = `fieldSelector=${encodeURIComponent(`spec.schedulerName=${MEMBERS_SCHEDULER}`)}`;
-/** The interval at which the members' processes are checked, which needs no request. */
+/** The interval at which the members' processes are checked. The check needs no API request. */
 const LOOK_MS = 1000;
 /** The delay before a failed write is repeated. The API server may be the member that is down. */
 const RETRY_MS = 2000;

@@ -3,7 +3,7 @@ import { goBack, requireSaveName, saveLab, type Site } from '@kubelab/lab/saves'
 
 type Reply = [code: number, body: object];
 
-/** With `new`, an existing name fails with the reason `AlreadyExists`. The dashboard then asks, and repeats it without. */
+/** With `new`, an existing name fails with the reason `AlreadyExists`. The dashboard then asks the user, and retries without `new`. */
 export async function saves(site: Site, name: string, option: string): Promise<Reply> {
   requireSaveName(name);
   if (option === 'new' && (await site.saves.names()).includes(name))
@@ -13,7 +13,7 @@ export async function saves(site: Site, name: string, option: string): Promise<R
 
 class NoUndo extends Error {}
 
-/** If the current state cannot be saved, it fails with the reason `NoUndo`. The dashboard then asks, and repeats it with `no-undo`. */
+/** Fails with the reason `NoUndo` if the current state cannot be saved. The dashboard then asks the user, and retries with `no-undo`. */
 export async function back(site: Site, revision: string, option: string): Promise<Reply> {
   if (!/^[1-9]\d{0,14}$/.test(revision)) throw new Error('expected an etcd revision');
   const undo = { onFailure: (problem: string) => Promise.reject(new NoUndo(problem)), tell: () => undefined };

@@ -14,8 +14,8 @@ const COMPONENT = /"component":"([\w-]+)"/;
 const TIME = /"ts":"([^"]+)"/;
 
 /**
- * Chooses lines of a log that has one JSON object a line. All processes of a node write to one log, and `component` selects the lines of
- * one process. A line without a time, such as a line of a stack trace, belongs to the line before it.
+ * Filters a log that has one JSON object per line. All processes of a node write to one log, and `component` selects the lines of one
+ * process. A line without a timestamp, such as a line of a stack trace, belongs to the line before it.
  */
 export class LineChooser {
   readonly #component: string | undefined;

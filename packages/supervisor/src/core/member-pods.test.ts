@@ -110,7 +110,7 @@ suite('pods that represent members', () => {
     assert.equal(status?.containerStatuses?.[0]?.lastState?.terminated?.exitCode, 1);
   });
 
-  test('a member that was already down when first observed has no terminated state', () => {
+  test('a component that was already down when first observed has no terminated state', () => {
     const [wanted] = podsOf('netns');
     assert.ok(wanted);
     const status = memberPodStatus(wanted, undefined, undefined, 0);

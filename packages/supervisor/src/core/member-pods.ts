@@ -160,7 +160,9 @@ function podNameOf(
   return `${component}-${kind === 'node' ? name : (kindNodes[index - 1] ?? index)}`;
 }
 
-/** An API server asks for the log of a kind cluster's built-in container as `<container>-<node>`. These log under other names. */
+/**
+ * An API server requests the log of a kind cluster's built-in container as `<container>-<node>`. These containers log under other names.
+ */
 const LOG_NAMES = Object.entries({ coredns: 'dns', 'kindnet-cni': 'network-policies' });
 
 /** Finds the member that a pod represents. For a node, it also returns which component the pod is. */
@@ -180,7 +182,7 @@ export function memberOfPod<M extends ShownMember>(
   return undefined;
 }
 
-/** Whether the existing pod still matches the wanted one. Most fields of a pod cannot be changed, so otherwise it is replaced. */
+/** Whether the existing pod still matches the desired one. If not, it is replaced, because most pod fields are immutable. */
 export function isSamePod(found: MemberPod, wanted: MemberPod): boolean {
   // A terminating pod would wait forever, because no kubelet reports that its containers have stopped.
   return found.metadata.deletionTimestamp === undefined && identityOf(found) === identityOf(wanted);

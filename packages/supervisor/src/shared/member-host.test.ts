@@ -57,7 +57,7 @@ async function ticksPass(own: { ticks: number }): Promise<void> {
 }
 
 suite('members that share a process', () => {
-  test('SHARE-1 a cut closes the connections of one member, and refuses new ones', async (t) => {
+  test('SHARE-1 cutting off a component closes its connections and refuses new ones', async (t) => {
     const { host, a, b } = await twoMembers(t);
     const [toA, toB] = [a.open(), b.open()];
     assert.deepEqual([await toA.echo(), await toB.echo()], [true, true]);

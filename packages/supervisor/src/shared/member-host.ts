@@ -13,7 +13,7 @@ const EARLY = ['etcd-lite', 'apiserver'];
 /** The timeout for waiting on earlier members, which may themselves be waiting for members that are down. */
 const TURN_MS = 10_000;
 
-/** Runs members in this process. To their process manager each of them looks like a process. */
+/** Runs members in this process. To the process manager, each member looks like a separate process. */
 export class MemberHost {
   readonly #clock: Clock;
   readonly #load: typeof loadProgram;

@@ -5,7 +5,7 @@ import { guardSockets, type SocketGuard } from '@kubelab/component-base/cut-off'
 
 /** Identifies the member whose code is running. Node propagates it to every callback and promise that the code creates. */
 const running = new AsyncLocalStorage<MemberScope>();
-// The guard belongs to the process, because it changes Node's own classes.
+// This flag is global to the process, because the guard patches Node's own classes.
 let isGuarded = false;
 
 /**

@@ -21,12 +21,12 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
   start({ flags, clock, log, fatal, onStop }) {
     if (process.send === undefined && flags.members === undefined)
       throw new UsageError("only a lab's supervisor can start this process");
-    // TLS and gRPC keep a few tiny buffers for each node, and each of them keeps its whole pool in memory. The default is 64 KiB.
+    // TLS and gRPC hold a few tiny buffers for each node, and each buffer keeps its whole pool in memory. The default pool size is 64 KiB.
     Buffer.poolSize = 4 * 1024;
     const host = new MemberHost(clock);
     host.takeOverProcess(fatal);
     if (flags.members !== undefined) {
-      // The container of a light lab keeps its members running itself, and has one log for all.
+      // The container of a light lab restarts its members itself, and they all share one log.
       const manager = new ProcessManager((_, { shared }) => host.start(must(shared)), clock, log);
       onStop(() => manager.stopAll());
       for (const [name, words] of Object.entries(JSON.parse(flags.members) as MemberCommands)) {

@@ -1,7 +1,7 @@
 /** Constants for the demo app that the dashboard and the CLI share. The demo's files are in this package's `demo/` folder. */
 export const DEMO_NAMESPACE = 'kubelab-demo';
 export const DEMO_HOST = 'demo.kubelab.localhost';
-/** Both apply the demo with the same field manager, so that each can update the other's objects. */
+/** The dashboard and the CLI apply the demo with the same field manager, so that each can update the other's objects. */
 export const DEMO_MANAGER = 'kubelab-demo';
 
 export const HOLLOW_DEMO =

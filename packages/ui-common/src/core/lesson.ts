@@ -24,7 +24,7 @@ export interface TextElement {
   readonly language?: string | undefined;
   /** What a click on code does. `interrupt` presses Ctrl+C before it runs the code. */
   readonly action?: 'exec' | 'interrupt' | 'copy' | undefined;
-  /** The lines that a link to a file leads to. */
+  /** The source lines that a file link points to. */
   readonly source?: { readonly path: string; readonly text: string } | undefined;
 }
 
@@ -66,6 +66,6 @@ export interface CurrentLesson {
   readonly solution?: readonly TextNode[] | undefined;
   /** The title of the lesson that follows in the course. */
   readonly following?: string | undefined;
-  /** Present if that is a third-party lesson which the user has not yet agreed to run. */
+  /** Present if the next lesson is a third-party lesson that the user has not yet agreed to run. */
   readonly consent?: { readonly folder: string; readonly notice: string } | undefined;
 }

@@ -31,7 +31,7 @@ export const deploymentRules: KindRules<Deployment> = {
   podSpecPath: 'spec.template.spec',
   gatedFields: { DeploymentReplicaSetTerminatingReplicas: ['status.terminatingReplicas'] },
   applyDefaults: defaultDeployment,
-  // Annotations count, because they contain the information for rollbacks and change causes.
+  // Annotations are part of the desired state, because they hold rollback information and change causes.
   desiredState: ({ spec, metadata }) => [spec, metadata.annotations],
   statusIgnores: ['labels'],
   validate: validateDeployment,

@@ -10,7 +10,7 @@ export function defaultClaimSpec(spec: PersistentVolumeClaimSpec): void {
   spec.resources ??= {};
   canonicalizeResources(spec.resources.limits);
   canonicalizeResources(spec.resources.requests);
-  // Both fields name the same source, but the older one supports fewer kinds.
+  // Both fields name the same source, but the older `dataSource` supports fewer kinds.
   if (spec.dataSource !== undefined) spec.dataSourceRef ??= { ...spec.dataSource };
   else if (spec.dataSourceRef !== undefined && !spec.dataSourceRef.namespace)
     spec.dataSource = { ...spec.dataSourceRef };

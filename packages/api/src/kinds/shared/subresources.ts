@@ -8,7 +8,7 @@ export function replaceAll(object: KubeObject, source: object): void {
   Object.assign(object, source);
 }
 
-/** Whether the subresource reports on an object. Such subresources never change the desired state. */
+/** Whether the subresource only reports an object's state. Such subresources never change the desired state. */
 export function isReport(subresource: string | undefined): subresource is 'status' | 'approval' {
   return subresource === 'status' || subresource === 'approval';
 }

@@ -276,7 +276,7 @@ const PERSISTENT_SECRETS = [
   'nodeExpandSecretRef',
 ] as const;
 
-/** A PersistentVolume names an existing volume of the driver, while a pod's volume is created for it. */
+/** A PersistentVolume refers to an existing CSI volume, while a pod's inline volume is created for that pod. */
 function* validateCsi(source: Source<'csi'>, path: string, owner: SourceOwner): Errors {
   yield* validateCsiDriverName(source.driver, `${path}.driver`);
   if (!owner.isPersistent) {

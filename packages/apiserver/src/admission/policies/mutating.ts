@@ -20,7 +20,7 @@ import { type Invocation, invocationsFor, type Misconfigured, type PolicyDeps } 
 type Policy = MutatingAdmissionPolicy;
 type Binding = MutatingAdmissionPolicyBinding;
 
-/** Runs MutatingAdmissionPolicies, which change the writes that their bindings match. */
+/** Runs each MutatingAdmissionPolicy on the writes that its bindings match. */
 export function mutatingPolicies(deps: PolicyDeps): AdmissionPlugin {
   const { lookup, authorizer, admissionMetrics: metrics } = deps;
   return {
@@ -125,7 +125,7 @@ function applied({ resource }: Attributes, object: KubeObject, configuration: un
   const { managedFields, ...own } = metadata;
   const wanted = configuration as { metadata?: object };
   const { unknown } = conformObject(resource, { ...wanted, apiVersion, kind });
-  // A Scale has a schema of its own.
+  // Unknown fields are only an error for the resource's own kind, because a Scale has a different schema.
   if (unknown.length > 0 && kind === resource.kind)
     throw new Error(`invalid ApplyConfiguration: ${unknown.join(', ')}`);
   // Replacing an atomic value would silently drop what the object had in it.

@@ -107,7 +107,7 @@ function kindType({ schema }: ServedResource): CelType {
   if (!hasDefinition(schema)) return DYN;
   const { id, openapi } = definitionOf(schema);
   if (openapi === undefined) return objectType(schema);
-  // Unlike the rules of a custom resource, a policy can read all of its metadata.
+  // Unlike a custom resource's validation rules, a policy can read all of the object's metadata.
   const custom = celTypeOf(openapi().schema);
   return structOf(id, (name) => (name === 'metadata' ? objectType('ObjectMeta') : custom?.field?.(name)));
 }

@@ -86,7 +86,7 @@ const CASES: readonly Case[] = [
   },
 ];
 
-suite('a mutating webhook is called again if the object has changed after it', () => {
+suite('a mutating webhook is called again if the object has changed since its first call', () => {
   let api: Harness;
   let hooks: WebhookServer;
   before(async () => {

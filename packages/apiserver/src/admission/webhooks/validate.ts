@@ -22,7 +22,7 @@ const NAME_SEGMENTS_MIN = 3;
 export function* webhookErrors(webhooks: readonly AnyWebhook[]): Generator<FieldError> {
   for (const [i, webhook] of webhooks.entries()) {
     const at = `webhooks[${i}]`;
-    // Decoded objects may lack fields that the types promise.
+    // Decoded objects may lack fields that their TypeScript types declare as required.
     const given: Partial<AnyWebhook> = webhook;
     const { name = '', rules = [], sideEffects, timeoutSeconds = TIMEOUT_DEFAULT_SECONDS } = given;
     yield* nameErrors(name, `${at}.name`);

@@ -18,7 +18,7 @@ export const controllerRoles: readonly BootstrapRole[] = [
   ...Object.entries({ ...rulesByController(), ...rulesByOwnController() }).map(([name, rules]) =>
     role(`system:controller:${name}`, name, WITHOUT_EVENTS.has(name) ? rules : [...rules, events]),
   ),
-  // The binder is also the provisioner of the lab's classes, and tells a node in an annotation which folders to remove.
+  // The binder also provisions volumes for the lab's classes, and annotates a Node to tell it which folders to remove.
   role('kubelab:volume-folders', 'persistent-volume-binder', [allow('patch').of('', 'nodes')]),
   // Upstream leaves kubelets' serving certificates to administrators.
   role('kubelab:serving-certificates', 'certificate-controller', [

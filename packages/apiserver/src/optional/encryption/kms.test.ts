@@ -142,7 +142,7 @@ suite('the kms provider', () => {
     await Promise.all([second.stop(), third.stop()]);
   });
 
-  test('a write after the plugin has changed its key uses the new one', async () => {
+  test('after the plugin rotates its key, writes use the new key', async () => {
     const memory = new MemoryStore();
     const old = await serverWith(memory);
     await old.api.make(SECRETS, { metadata: { name: 'a' }, data: { a: 'Yg==' } });

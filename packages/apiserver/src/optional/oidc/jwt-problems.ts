@@ -152,7 +152,7 @@ function* mappingProblems(issuer: Partial<JwtIssuer>, at: string): Iterable<Fiel
   yield* emailProblems(issuer, at);
 }
 
-/** An unverified email address could belong to anyone. */
+/** If the username comes from the email claim, `email_verified` must be checked too: an unverified address could belong to anyone. */
 function* emailProblems(issuer: Partial<JwtIssuer>, at: string): Iterable<FieldError> {
   const { username, extra = [] } = issuer.claimMappings ?? {};
   const source = username?.expression ?? '';

@@ -6,7 +6,7 @@ import type { OptionalPart } from '../part.ts';
 import { FLAGS, type OidcFlags } from './flags.ts';
 import type { JwtIssuer } from './jwt-issuer.ts';
 
-/** The other flags only have a meaning together with one of these. */
+/** The other OIDC flags only take effect if one of these is set. */
 const SWITCHES = ['authentication-config', 'oidc-issuer-url', 'oidc-client-id', 'oidc-ca-file'] as const;
 
 export const oidc: OptionalPart<OidcFlags> = {

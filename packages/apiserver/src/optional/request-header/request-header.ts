@@ -5,7 +5,7 @@ import type { ApiRequest } from '../../core/messages.ts';
 import type { User } from '../../core/user.ts';
 import type { RequestHeaderFlags } from './flags.ts';
 
-/** Returns undefined if the request does not come from such a proxy or names no user. Throws 401 for a proxy that is not allowed. */
+/** Returns undefined if the request does not come from a front proxy or names no user. Throws 401 if the proxy is not allowed. */
 export function userOfHeaders(
   request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf'>,
   flags: RequestHeaderFlags,

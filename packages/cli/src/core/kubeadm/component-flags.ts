@@ -24,7 +24,7 @@ type FlagRule = (setting: Setting) => string | void;
 
 const IS_MANAGED = 'kubelab manages this flag';
 const MANAGED = ignored(IS_MANAGED);
-/** Files set this so that Prometheus can scrape the component, which pods can always do. */
+/** kind files set this so that Prometheus can scrape the component. In a lab, pods can always reach it. */
 const BIND_ADDRESS = always(['0.0.0.0', '::'], MANAGED);
 const GATES: FlagRule = (setting) => usableGates(splitList(setting.text), setting.tell, true).join(',');
 
@@ -84,7 +84,7 @@ const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
   'service-account-signing-endpoint': (value) => value !== '',
 };
 
-/** The value of the flag for kubelab's component. Undefined, after a notice if one is due, if the flag is not passed on. */
+/** The flag's value for kubelab's component. Returns undefined if the flag is not passed on, and reports a notice if necessary. */
 export function componentFlag(part: Part, setting: Setting): string | undefined {
   const { key: name, text } = setting;
   if (isLoggingFlag(name)) return undefined;

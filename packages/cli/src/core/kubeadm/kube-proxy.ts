@@ -44,7 +44,7 @@ export function proxySettings(comparison: Comparison): ProxySettings {
     'conntrack.tcpCloseWaitTimeout': duration('conntrack-tcp-timeout-close-wait'),
     logging: NO_EFFECT,
   });
-  // kubelab's kube-proxy serves its metrics over HTTPS on this port of the node's address, which the file claims for plain HTTP.
+  // The file wants plain HTTP metrics on this port of the node's address, so turn off kube-proxy's HTTPS server, which uses the same port.
   if (/^(?!127\.|\[::1\]).*:10249$/.test(settings.args['metrics-bind-address'] ?? ''))
     settings.args['secure-port'] = '0';
   return settings;

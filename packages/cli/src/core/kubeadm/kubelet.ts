@@ -22,7 +22,7 @@ const AUTHORIZED = ignored('the kubelet always authenticates and authorizes requ
 const MANAGED = ignored('kubelab manages this setting');
 const refused = (why: string) => (setting: Setting) => setting.refuse(why);
 
-/** The settings that kubelab's kubelet has no flag for, by their field and by upstream's flag. */
+/** The settings for which kubelab's kubelet has no flag, each with its configuration field and its upstream flag. */
 const FIXED: readonly (readonly [field: string, flag: string, rule: Rule])[] = [
   ['authentication.anonymous.enabled', 'anonymous-auth', always(['false'], AUTHORIZED)],
   ['authorization.mode', 'authorization-mode', always(['Webhook'], AUTHORIZED)],
@@ -108,7 +108,7 @@ export function addKubeletArg(args: Record<string, string>, setting: Setting): v
 
 function addFlag(args: Record<string, string>, setting: Setting, name: string, value: string): void {
   if (name === 'feature-gates') {
-    // The kubelet merges the gates of its flag into those of its configuration file.
+    // The kubelet merges the feature gates from its flag into those from its configuration file.
     const gates = usableGates(splitList(value), setting.tell, true);
     args[name] = [args[name] ?? [], gates].flat().join(',');
     return;

@@ -21,7 +21,7 @@ export interface Registration {
   readonly skippedPhases: string[];
 }
 
-/** `configArgs` are the flags from the KubeletConfiguration, which the node's own override. */
+/** `configArgs` are the flags from the KubeletConfiguration. The node's own flags override them. */
 export function registrationOf(
   kind: 'InitConfiguration' | 'JoinConfiguration',
   comparison: Comparison,

@@ -41,7 +41,7 @@ export class Setting {
     throw new UsageError(`${this.name}: ${why}`, hint);
   }
 
-  /** For a restriction that cannot take effect. */
+  /** Rejects a security restriction that kubelab cannot enforce. */
   refuse(why: string): never {
     return this.fail(
       `${why}, so the cluster would be more open than the file describes`,
@@ -51,7 +51,9 @@ export class Setting {
 }
 
 export type Rule = (setting: Setting) => void;
-/** By the setting's path. A rule gets the whole value at its path, and `PATH.*` is for each key below a path that has no rule. */
+/**
+ * Keyed by the setting's path. A rule gets the whole value at its path. `PATH.*` matches each key below PATH that has no rule of its own.
+ */
 export type Rules = Readonly<Record<string, Rule>>;
 
 /** For settings that only tune logging, or that only matter to kubeadm's own steps. */
@@ -62,7 +64,7 @@ export const ignored =
   (setting) =>
     setting.ignore(why);
 
-/** For a setting that kubelab does not have, but that it always behaves like if the value is one of `values`. */
+/** For a setting that kubelab lacks. If the value is one of `values`, kubelab already behaves that way. */
 export const always =
   (values: readonly string[], otherwise: Rule): Rule =>
   (setting) => {

@@ -1,6 +1,6 @@
 /**
- * Gives the kubeadm patches of a kind file their effect. It generates the documents that kind would, applies the patches in kind's order,
- * and translates whatever differs. Pure.
+ * Applies the kubeadm patches of a kind file. It generates the same documents as kind, applies the patches
+ * in kind's order, and translates the differences. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeMount } from '@kubelab/lab/plan';
@@ -59,7 +59,7 @@ export function kubeadmSettings(input: KubeadmInput, tell: Tell): KubeadmSetting
   return { cluster, proxy: proxySettings(uploaded), registrations };
 }
 
-/** As in kind, the node image decides. Without one, patches that were written for the previous version still apply. */
+/** As in kind, the node image determines the version. Without an image, patches written for the previous version still apply. */
 function chooseVersion({ patches, nodes, first }: KubeadmInput, tell: Tell): KubeadmVersion {
   const minor = minorOf(first.image);
   if (minor !== undefined) return versionFor(minor);
@@ -69,7 +69,7 @@ function chooseVersion({ patches, nodes, first }: KubeadmInput, tell: Tell): Kub
   return 'v1beta3';
 }
 
-/** Names the settings in a node's own patches that differ from those that take effect on the node. */
+/** Reports the settings in a node's own patches that do not take effect on that node. */
 function reportUnused(shared: Documents, patched: Documents, used: Documents, tell: Tell): void {
   const report: Rule = (setting) => {
     const { kind } = setting;

@@ -1,6 +1,6 @@
 /**
- * Finds the files of the machine that a component's flags name. In kind, `extraMounts` bring a file into the control plane node, and
- * `extraVolumes` bring it from there into the component's pod. Pure.
+ * Finds the host files that a component's flags refer to. In kind, `extraMounts` mount a file into the control plane node, and
+ * `extraVolumes` mount it from there into the component's pod. Pure.
  */
 import { posix } from 'node:path';
 import { AUDIT_LOG, isWithin, KUBEADM_PKI, mountAt, type NodeMount, type Part } from '@kubelab/lab/plan';
@@ -23,7 +23,7 @@ const BUILT_IN: Readonly<Record<Part, readonly string[]>> = {
   'controller-manager': CERTIFICATE_FOLDERS,
 };
 
-/** The files of kubeadm's folder of certificates that a member has too. */
+/** The files in kubeadm's certificate folder for which a member has its own copy. */
 const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
   etcd: undefined,
   apiserver:
@@ -35,7 +35,7 @@ const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
 const FILE_FLAG = /(file|-path|(?<!^runtime)-config|^config)$/;
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 
-/** Holds an audit log that the file only writes to the node. */
+/** Holds the audit log if the kind file only writes it to the node, and not to the host. */
 const AUDIT_FOLDER = { hostPath: 'data/audit', isInLab: true, readOnly: false } as const;
 const AUDIT_MOUNT: NodeMount = { ...AUDIT_FOLDER, containerPath: '/var/log/kubelab-audit' };
 
@@ -58,9 +58,9 @@ export interface ComponentFlag {
 
 export interface MountedComponent {
   readonly args: Readonly<Record<string, string>>;
-  /** From the machine into the component. Undefined if no flag names a file. */
+  /** Mounts from the host into the component. Undefined if no flag refers to a file. */
   readonly mounts: readonly NodeMount[] | undefined;
-  /** Additional mounts for the control plane node, which show it the audit log. */
+  /** Additional mounts that make the audit log visible on the control plane node. */
   readonly nodeMounts: readonly NodeMount[];
 }
 
@@ -127,7 +127,10 @@ function requireOwnFile(part: Part, path: string, setting: Setting, volumes: rea
   );
 }
 
-/** The node gets the log's folder, so that it sees rotated files. A folder that has other contents, such as /var/log, only gets the log. */
+/**
+ * Mounts the log's folder so that the node sees rotated files. If the folder has other contents,
+ * as /var/log does, only the log file is mounted.
+ */
 function auditLogOnNode(path: string, extraMounts: readonly NodeMount[]): NodeMount {
   const folder = posix.dirname(path);
   const isShared =

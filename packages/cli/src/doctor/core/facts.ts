@@ -15,7 +15,7 @@ export interface Facts {
   };
   /** Present if the engine runs, but in a cgroup that cannot hold nodes. */
   readonly threaded?: Obstacle | undefined;
-  /** The driver that was asked for, or that of the lab. Absent means the first that works. */
+  /** The requested driver, or the lab's driver. If absent, the first driver that works is used. */
   readonly driver?: DriverName | undefined;
   /** Whether the lab has hollow nodes only because nothing else worked when it was made. */
   readonly isFallback?: boolean | undefined;
@@ -38,7 +38,7 @@ export interface Facts {
   readonly proxies: Readonly<Record<string, string>>;
   /** The proxies of the lab's file, of `daemon.json` and of the Docker client's `config.json`. */
   readonly proxyFiles?: ProxyFiles | undefined;
-  /** The time until the first of the lab's certificates expire. Negative if that has passed. */
+  /** The time until the first of the lab's certificates expires. Negative if one has already expired. */
   readonly certificatesLeft?: { readonly leavesMs: number; readonly authoritiesMs: number } | undefined;
   /** How far the engine's clock is ahead of this machine's. */
   readonly clockSkewMs?: number | undefined;

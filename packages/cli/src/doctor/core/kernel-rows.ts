@@ -8,7 +8,7 @@ const MEMORY_MIN_BYTES = 1.5 * GIB;
 const MEMORY_GOOD_BYTES = 3.5 * GIB;
 const DISK_MIN_BYTES = 2 * GIB;
 const DISK_GOOD_BYTES = 6 * GIB;
-/** The kernel's default of instances. All nodes and their pods share these limits, as they run as the same user. */
+/** The kernel's default limit for inotify instances. All nodes and their pods share these limits, because they run as the same user. */
 const INOTIFY_INSTANCES_MIN = 128;
 const INOTIFY_WATCHES_MIN = 8192;
 const INOTIFY_INSTANCES_GOOD = 512;
@@ -25,7 +25,7 @@ export function vmOf({ engine }: Facts, driver: DriverCapabilities): string | un
 export function asRoot(command: string, facts: Facts, driver: DriverCapabilities): string {
   const vm = vmOf(facts, driver);
   if (vm === 'colima') return `run "colima ssh -- sudo ${command}"`;
-  // Under WSL, Docker Desktop has the kernel of this distribution.
+  // Under WSL, Docker Desktop uses the same kernel as this distribution.
   return vm === undefined || isWsl(facts.host)
     ? `run "sudo ${command}"`
     : `run "${command}" as root in the engine's virtual machine`;
@@ -108,7 +108,7 @@ export function selinux({ selinux, engine }: Facts, driver: DriverCapabilities):
 
 export function wsl({ host, home }: Facts): Verdict | undefined {
   if (!isWsl(host)) return undefined;
-  // The first WSL has no Linux kernel, and calls what it has "4.4.0-19041-Microsoft".
+  // WSL 1 has no Linux kernel, and reports a release such as "4.4.0-19041-Microsoft".
   if (host.release.endsWith('-Microsoft')) {
     const mend = 'run "wsl --set-version <distribution> 2" in Windows';
     return { level: 'wrong', found: 'WSL 1', problem: 'WSL 1 has no Linux kernel, which nodes need', mend };

@@ -15,9 +15,9 @@ const MODES: Readonly<Record<EngineMode, string>> = {
 };
 /** The first Docker version that supports cgroup v2. */
 const ENGINE_MIN = '20.10';
-/** The newest API that the client in kubelab's image speaks: that of Docker 26.1 in Debian 13. */
+/** The newest API version that the client in kubelab's image supports (Docker 26.1 in Debian 13). */
 const IMAGE_CLIENT_API = '1.45';
-/** The first Compose that waits for a service to complete. */
+/** The first Compose version that can wait for a service to complete. */
 const COMPOSE_MIN = '1.29';
 const CLOCK_SKEW_MAX_MS = 30_000;
 
@@ -33,7 +33,7 @@ export function engine(facts: Facts, driver: DriverCapabilities): Verdict {
   const isNeeded = !driver.usesHostPrograms && !wantsHollowNodes(facts);
   const isTried = facts.triesAnyEngine === true && refusalOf(engine) !== undefined;
   const level = isNeeded ? (isTried ? 'warning' : 'wrong') : 'note';
-  // Starting an engine is of no use where nested containers are not allowed, and it is not needed where the test node works.
+  // Starting an engine does not help if nested containers are not allowed, and is unnecessary if the test node works.
   const isAdvised = facts.netns.isRestricted !== true && (facts.netns.gaps ?? []).length === 0;
   if (engine.state !== 'running')
     return {

@@ -22,7 +22,7 @@ export function contextOf(cluster: string): string {
 
 /** Lab names are short and have no dots, so some clusters get an abbreviation. */
 export function labNameOf(cluster: string): string {
-  // Network namespaces are named LAB and LAB-NODE, so a name that ends like a node's could belong to another lab.
+  // Network namespaces are named LAB and LAB-NODE, so a lab name that ends like a node name could collide with another lab.
   const fits = FITS_LAB_NAME.test(cluster) && !isNodeName(cluster);
   return `kind-${fits ? cluster : abbreviate(cluster, 17)}`;
 }

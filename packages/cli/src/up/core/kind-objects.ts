@@ -65,7 +65,7 @@ export function kindObjects(plan: LabPlan): KindObject[] {
         labels: BOOTSTRAPPED,
         annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' },
       },
-      // The built-in provisioner serves this name.
+      // kubelab's built-in provisioner handles this provisioner name.
       provisioner: 'rancher.io/local-path',
       reclaimPolicy: 'Delete',
       volumeBindingMode: 'WaitForFirstConsumer',
@@ -78,7 +78,7 @@ function metadata(name: string) {
 }
 
 function configMap(name: string, key: string, text: string): KindObject {
-  // The Corefile is the user's to edit, so exports include it.
+  // Users may edit the Corefile, so exports include it.
   const own = name === 'coredns' ? { namespace: NAMESPACE, name } : metadata(name);
   return typed(ConfigMap, { metadata: own, data: { [key]: text } });
 }

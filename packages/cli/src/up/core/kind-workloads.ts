@@ -30,7 +30,7 @@ export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment>
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } },
       template: template(DNS_LABELS, {
         ...spec,
-        // The server listens on the node's address. That of a hollow node is a loopback address, which cannot be an endpoint.
+        // The DNS server listens on the node's address. A hollow node has a loopback address, which cannot be an endpoint.
         hostNetwork: hasPodNetwork,
         dnsPolicy: 'Default',
         priorityClassName: 'system-cluster-critical',
@@ -92,7 +92,7 @@ function podSpec(name: string, container: string, httpGet: Probe['httpGet']): Po
     containers: [
       {
         name: container,
-        // No registry can have this name.
+        // No real registry can have this host name.
         image: `kubelab.invalid/${name}:built-in`,
         // Scripts append flags to these lists with JSON patches.
         command: [name],

@@ -53,7 +53,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
       const system = namespaces.get(name);
       const installed = editionOf(system?.metadata.annotations?.[INSTALLED]);
       if (system === undefined || installed >= EDITION) return done;
-      // They are not needed before there is a Ready node, and the API server is busy while a lab starts.
+      // Wait for a Ready node: the definitions are not needed earlier, and the API server is busy while a lab starts.
       if (installed === 0 && !nodes.list().some(isNodeReady)) return done;
       await installDefinitions(installed);
       // Fails until the API serves the new kind; the key is then retried.

@@ -11,7 +11,7 @@ const template = (
   spec: { containers: [{ name: 'coredns', image: 'a', ...fields }] },
 });
 
-test('edits of the program of a built-in container are reported by field', () => {
+test('changes to the image or arguments of a built-in container are reported by field', () => {
   assert.match(
     ignoredTemplateEdit(template({}), template({ image: 'b', args: ['-x'] })) ?? '',
     /^The change to image, args of container coredns has no effect/,

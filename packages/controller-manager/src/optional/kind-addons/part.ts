@@ -13,7 +13,7 @@ type Workload = DeepReadonly<DaemonSet | Deployment>;
 export const kindAddons: readonly Registration[] = [
   {
     name: 'addon-edit-reporter',
-    // It only records events, which this account may do.
+    // The reporter only records events, and this existing service account is allowed to do that.
     account: 'daemon-set-controller',
     make: (deps, { flags }) => (flags['kind-addons'] ? addonEditReporter(deps) : undefined),
   },

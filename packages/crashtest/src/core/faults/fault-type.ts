@@ -61,7 +61,9 @@ export interface OperatorFacts {
   readonly hasRead: (how: 'watch' | 'cached-list') => boolean;
 }
 
-/** `armed`: waiting for the fault's moment. `active`: watches are held back or the operator is down, until the trial releases the fault. */
+/**
+ * `armed`: waiting for the fault's trigger. `active`: watches are held back or the operator is down, until the trial releases the fault.
+ */
 export type Phase = 'armed' | 'active' | 'over';
 
 /** The state of a running trial, and the actions that a fault can take. */
@@ -80,7 +82,7 @@ export interface Injection {
   killOperator(): void;
   /** Whether a watch starts from a revision before the fault's change. */
   isBehind(watch: ApiRequest): boolean;
-  /** Waits until it is known whether the pending events of a watch begin the fault, and returns the phase. */
+  /** Waits until it is known whether the pending events of a watch trigger the fault, and returns the phase. */
   phaseFor(watch: ApiRequest, isStart: boolean): Promise<Phase>;
   /** Waits before an event is delivered. The trial counts this as activity. */
   delayEvent(ms: number): Promise<void>;

@@ -24,8 +24,8 @@ export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
       }
       if (isStart || injection.phase !== 'active' || !injection.writtenResources.has(watch.resource))
         return 'deliver';
-      // Operators often guard against one stale cache with another, such as a child's name in its owner's status. So the other resources
-      // that the operator writes are slowed down, and it sees each of their intermediate states.
+      // Operators often cross-check one stale cache against another, for example with a child's name in its owner's status. So events for
+      // the other resources that the operator writes are delayed, which lets it see each of their intermediate states.
       await injection.delayEvent(SLOW_EVENT_MS);
       return 'deliver-one';
     },

@@ -11,7 +11,7 @@ export interface Lab {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly Member[];
-  /** The last fault that a command caused, with its time in milliseconds since 1970. */
+  /** The last fault that a command injected, with its time in milliseconds since the epoch. */
   readonly lastFault?: { readonly member: string; readonly atMs: number };
   /** Whether a save or a reset is running. */
   readonly isBusy?: boolean;

@@ -18,7 +18,7 @@ export interface NodeProps extends Omit<CellsProps, 'hasNames'> {
 interface Props extends NodeProps {
   readonly hasNames: boolean;
   readonly isRoomy: boolean;
-  /** With very many nodes, each is only a name and one bar, divided by the states of its pods. */
+  /** With very many nodes, each node is drawn as just a name and a bar that is split by pod state. */
   readonly isBar: boolean;
   /** The past can be viewed but not changed. */
   readonly isLive: boolean;

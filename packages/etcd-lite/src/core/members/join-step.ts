@@ -1,7 +1,7 @@
 import { assert } from '@kubelab/component-base';
 import type { ClusterDescription } from '../../wire.ts';
 
-/** The next step of a member that starts without data, based on the other members' responses so far. */
+/** The next step for a member that starts without data, based on the other members' responses so far. */
 export type JoinStep =
   | { readonly kind: 'wait' }
   /** No member has data: bootstrap the cluster, and do not vote in any term up to `term`. */

@@ -5,7 +5,7 @@ import type { MemberRecord, ReplicatedMembers } from './replicated-members.ts';
 export interface Connections {
   readonly self: string;
   readonly nowMs: number;
-  /** The time since which that member has been reachable; undefined while it is not. */
+  /** Returns when that member became reachable, or undefined while it is unreachable. */
   readonly activeSinceMs: (raftId: string) => number | undefined;
 }
 

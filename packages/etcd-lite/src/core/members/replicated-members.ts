@@ -38,7 +38,7 @@ export type MemberChange =
 /**
  * The members of the cluster: replicated state, changed by log entries only.
  * Invariants
- *   CONF-1  an id that was removed never belongs to the cluster again
+ *   CONF-1  the id of a removed member is never reused
  *   CONF-2  two members never have a peer URL in common
  *   CONF-8  only the first incarnation of each id participates (`MemberRecord.incarnation`)
  */

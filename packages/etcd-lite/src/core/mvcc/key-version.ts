@@ -235,8 +235,8 @@ export class KeyHistory {
 }
 
 /**
- * A read at `revision` needs the newest version at or before it. A tombstone is only needed if it has exactly this revision, because a
- * watch may start there and must see the deletion.
+ * A read at `revision` needs the newest version at or before that revision. A tombstone is only needed if it is at exactly that revision,
+ * because a watch may start there and must see the deletion.
  */
 function isNeededAt(newest: KeyVersion, revision: number): boolean {
   return !isTombstone(newest) || newest.modRevision === revision;

@@ -166,7 +166,7 @@ describe('the versioned store', () => {
     assert.ok(gone > 0);
   });
 
-  test('a sweep waits until a walk of the store has finished', () => {
+  test('a sweep is postponed while the store is being iterated', () => {
     const store = new MvccStore();
     put(store, 'a', '1');
     put(store, 'a', '2');

@@ -1,6 +1,6 @@
 import { crc32c } from '../../wal/crc32c.ts';
 
-/** Bytes that are hashed at once: enough for the hash to be fast, and few enough not to delay other requests. */
+/** The number of bytes hashed at once: large enough to hash efficiently, and small enough not to delay other requests. */
 const SLICE_BYTES = 128 * 1024;
 
 /** Computes the CRC-32C of bytes that are written in small pieces, by collecting them into slices. */

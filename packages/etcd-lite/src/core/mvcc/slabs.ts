@@ -42,10 +42,7 @@ export class Slabs {
   #current = new Slab(Buffer.alloc(0));
   readonly #sparse = new Set<Slab>();
 
-  /**
-   * Returns a slab that has room for `length` bytes at its `used`. After writing there the caller has to call
-   * `adopt`.
-   */
+  /** Returns a slab with room for `length` bytes at its `used` offset. The caller must call `adopt` after writing there. */
   roomFor(length: number): Slab {
     if (length > SHARED_BYTES_MAX) return new Slab(Buffer.allocUnsafeSlow(length));
     if (this.#current.used + length > this.#current.bytes.length) {

@@ -49,7 +49,7 @@ export class VarintReader {
     return this.#longVarint(BigInt(value));
   }
 
-  /** Reads the bits from the 49th on, which only negative numbers and randomly chosen ids have. */
+  /** Reads the 49th and higher bits, which are only set in negative numbers and randomly chosen ids. */
   #longVarint(low: bigint): Int64 {
     let value = low;
     for (let shift = 49n; shift < 70n; shift += 7n) {

@@ -14,7 +14,7 @@ export interface Watcher {
 }
 
 export interface WatchSink {
-  /** False while the client does not keep up. The watcher then falls behind, until `catchUp` is called. */
+  /** False while the client is too slow. The watcher then falls behind until `catchUp` is called. */
   isWritable(): boolean;
   /** Delivers all events of one or more complete revisions. `revision` is the store's. */
   events(watcher: Watcher, events: readonly Event[], revision: number): void;

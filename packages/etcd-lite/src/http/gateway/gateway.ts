@@ -32,7 +32,7 @@ const HTTP_STATUS: Readonly<Record<number, number>> = {
   [StatusCode.DATA_LOSS]: 500,
 };
 
-/** `GrpcServer` says why this is not an `import`. */
+/** See `GrpcServer` for why this is not an `import`. */
 const { STATUS_CODES } = process.getBuiltinModule('node:http');
 
 export interface GatewayOptions {

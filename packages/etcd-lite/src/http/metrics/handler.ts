@@ -21,7 +21,7 @@ async function makeRegistry(families: readonly Family[]): Promise<Registry> {
   return registry;
 }
 
-/** A metric for the registry, which needs a name and `get` only. The library's own classes would keep counts of their own. */
+/** Creates a metric for the registry, which only needs a name and `get`. The library's metric classes would keep separate counts. */
 function asMetric({ name, help, type, read }: Family): Metric {
   const get = () =>
     Promise.resolve({

@@ -126,7 +126,7 @@ async function put(
   return header;
 }
 
-/** Does nothing if the caller does not lead any more. */
+/** Does nothing if the caller is no longer the leader. */
 async function remove(client: LocalClient, { key, rev }: LeaderKey): Promise<ResponseHeader> {
   const { header } = await client.txn({
     compare: [createdAt(key, rev)],

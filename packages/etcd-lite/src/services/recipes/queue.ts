@@ -32,7 +32,7 @@ export function createdAt(key: Uint8Array, createRevision: number): Init<Compare
   return { key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, createRevision };
 }
 
-/** Waits only for the key directly before, so that a change does not wake every waiting caller. */
+/** Watches only the immediately preceding key, so that a change does not wake every waiting caller. */
 export async function waitForOlder(
   client: LocalClient,
   prefix: Uint8Array,

@@ -56,7 +56,7 @@ export class AutoPromotion {
         log.info('promoting a learner that has caught up', { member: ready.raftId, name: ready.name });
         await changes
           .change({ kind: 'promote', raftId: ready.raftId })
-          .catch((err: unknown) => log.warn('promoting failed', { err }));
+          .catch((err: unknown) => log.warn('failed to promote a learner', { err }));
       }
     }
     if (this.#timer === timer) this.#schedule();

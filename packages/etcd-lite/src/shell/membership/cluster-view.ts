@@ -19,7 +19,7 @@ export interface ClusterViewOptions {
 /** More addresses than any cluster has. Beyond this, the oldest is dropped, so that unknown callers cannot exhaust memory. */
 const MET_MAX = 64;
 
-/** The cluster as this member knows it, and which of its members this one is. */
+/** This member's view of the cluster, including its own identity. */
 export class ClusterView {
   readonly clusterId: number;
   /** This member's id as Raft and the logs use it. */
@@ -27,10 +27,7 @@ export class ClusterView {
   /** This member's id as it appears in etcd's API. */
   readonly id: number;
   readonly #options: ClusterViewOptions;
-  /**
-   * The addresses that other members gave when they connected. They may be newer than what this member's log
-   * contains.
-   */
+  /** The addresses that other members reported when they connected. They may be newer than the ones in this member's log. */
   readonly #met = new Map<string, readonly string[]>();
   #isRemoved = false;
 
@@ -80,7 +77,7 @@ export class ClusterView {
     this.changed();
   }
 
-  /** The URLs of this member: those of its flags, and those that were set later by a change of the member list. */
+  /** This member's URLs: those from its flags, and those set later by an update of the member list. */
   urlsOfSelf(flagged: readonly string[]): string[] {
     return [...new Set([...flagged, ...(this.self?.peerUrls ?? [])])];
   }

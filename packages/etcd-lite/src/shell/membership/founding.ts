@@ -15,11 +15,11 @@ export interface Founding {
   readonly name: string;
   /** True for one of the cluster's first members. Any other member has joined, and gets all state from the others. */
   readonly isFounder: boolean;
-  /** Its log follows a checkpoint that was made from a snapshot, so it must not start without that. */
+  /** True if the log starts from a checkpoint that was made from a snapshot. The member must not start without that checkpoint. */
   readonly isRestored?: boolean;
   /** The member has created its log, so a missing log means that data was lost. */
   readonly hasLog?: boolean;
-  /** The entry before the first one of its log. */
+  /** The position just before the first entry of the member's log. */
   readonly first: { readonly index: number; readonly term: number };
   /** The member does not vote in any term up to this one, except for `vote`, because it may have lost the record of an earlier vote. */
   readonly term: number;

@@ -42,19 +42,19 @@ export function parseInitialCluster(
 }
 
 /**
- * The id of a cluster that is restored from this snapshot. It differs for other snapshots and for no snapshot, so that such members cannot
- * mix.
+ * The id of a cluster that is restored from this snapshot. The id depends on the snapshot, so members restored from a different snapshot,
+ * or not restored at all, cannot join.
  */
 export function restoredClusterId(id: number, snapshotDigest: string): number {
   return hash53(`${id} ${snapshotDigest}`);
 }
 
-/** The id of a member that is added later. As in etcd it depends on the time, so that it was never used before. */
+/** The id of a member that is added later. As in etcd, it depends on the time, so that ids are never reused. */
 export function newMemberId(peerUrls: readonly string[], nowMs: number): string {
   return hash53(`${peerUrls.toSorted().join(',')} ${Math.floor(nowMs)}`).toString(16);
 }
 
-/** 53 bits and never 0, so that ids are exact as JavaScript numbers. */
+/** A nonzero 53-bit hash, so that ids can be represented exactly as JavaScript numbers. */
 function hash53(text: string): number {
   const digest = createHash('sha256').update(text).digest();
   return Number(digest.readBigUInt64BE() >> 11n) || 1;

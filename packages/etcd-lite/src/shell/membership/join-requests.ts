@@ -44,7 +44,7 @@ export class JoinRequests {
     if (!leadership.isLeader) throw new EtcdError('notLeader');
     const member = clusterView.members.get(request.raftId) ?? clusterView.members.at(request.peerUrls);
     if (member === undefined) throw new RpcError(StatusCode.FAILED_PRECONDITION, REMOVED_TEXT);
-    // Either the caller is another process, or the end of the member's old connection has not been noticed yet.
+    // Either the caller is a different process, or the leader has not noticed yet that the member's old connection has closed.
     if (this.#options.isConnected(member.raftId)) {
       throw new RpcError(StatusCode.UNAVAILABLE, `member ${member.raftId} is up, and has not lost its data`);
     }
@@ -82,7 +82,7 @@ export class JoinRequests {
     );
   }
 
-  /** True for the second voter of a cluster, because nothing can have been committed without it since it was added. */
+  /** True for a voter in a two-voter cluster, where nothing can have been committed without that voter since it was added. */
   #isSecondVoter(raftId: string): boolean {
     const { voters } = this.#options.raft.status().conf;
     return voters.length === 2 && voters.includes(raftId);

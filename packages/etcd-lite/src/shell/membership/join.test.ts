@@ -91,7 +91,7 @@ describe('a first start with --initial-cluster-state=new', () => {
     assert.deepEqual([raftId, isFounder, first.index, term, vote], ['new', false, 0, 3, idOf('a')]);
   });
 
-  test('CONF-5 keeps the id from its flags if the leader allows it, with its vote for the term already cast', async () => {
+  test('CONF-5 keeps the id from its flags if the leader allows it, and counts as having voted in the current term', async () => {
     const { options } = world({ a: described(), 'join a': () => ({ ...joined, raftId: idOf('c') }) });
     const { raftId, isFounder, term, vote } = await joinAsNew(options);
     assert.deepEqual([raftId, isFounder, term, vote], [idOf('c'), true, 3, idOf('a')]);

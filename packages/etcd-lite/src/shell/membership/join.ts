@@ -15,7 +15,7 @@ export interface JoinOptions {
   readonly log: Logger;
   /** Called when it is clear that this member has no data, so that other members can be told. */
   readonly onFresh: () => void;
-  /** Whether that member has sent a Describe request to this one, which it only does without data. */
+  /** Whether that member has sent a Describe request to this one. Only members without data send such requests. */
   readonly hasAsked: (raftId: string) => boolean;
 }
 
@@ -32,12 +32,12 @@ class OtherMembersError extends Error {}
 
 const POLL_MS = 40;
 const POLL_SLOW_MS = 400;
-/** Number of polls in quick succession, for the case that all members are just starting. */
+/** The number of initial polls that use a short interval, in case all members are starting at the same time. */
 const QUICK_POLLS = 100;
 const DESCRIBE_TIMEOUT_MS = 1000;
-/** Time limit until a replacement is committed and applied. */
+/** The timeout for a member replacement to be committed and applied. */
 const JOIN_TIMEOUT_MS = 10_000;
-/** Time for which a joining member looks for a leader. */
+/** How long a joining member looks for a leader. */
 const LEADER_TIMEOUT_MS = 5000;
 /** etcd's time limit for asking one peer about an existing cluster. */
 const EXISTING_TIMEOUT_MS = 10_000;

@@ -20,7 +20,7 @@ export interface MemberChangesOptions {
   readonly timeoutMs: number;
   /** etcd's `--strict-reconfig-check`. */
   readonly isStrict: boolean;
-  /** Called when the leader is to be removed. Resolves when another member leads, or when none can. */
+  /** Called before the leader is removed. Resolves when another member has become the leader, or when none can take over. */
   readonly handOver: () => Promise<void>;
 }
 

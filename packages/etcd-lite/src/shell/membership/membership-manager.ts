@@ -20,7 +20,7 @@ import { requestTimeoutMs } from '../limits.ts';
 export interface MembershipManagerOptions {
   readonly cluster: InitialCluster;
   readonly clientUrls: readonly string[];
-  /** The URLs at which the others reach this member, according to its current flags. Default: those in `cluster`, which may be older. */
+  /** The URLs at which other members reach this one, from its current flags. Defaults to those in `cluster`, which may be outdated. */
   readonly peerUrls?: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -48,11 +48,11 @@ export interface MembershipHost {
   readonly wake: () => void;
   readonly propose: (body: RequestBody) => Promise<Init<object>>;
   readonly linearize: () => Promise<void>;
-  /** Proposes the requests again that no leader has accepted yet. */
+  /** Retries the proposals that no leader has accepted yet. */
   readonly proposeAgain: () => void;
 }
 
-/** etcd's delay, in which the other members learn of the removal before the connections close. */
+/** As in etcd, this delay lets the other members learn of the removal before the connections close. */
 const REMOVED_DELAY_MS = 1000;
 
 /** Combines all parts that deal with the members of the cluster. */
@@ -134,7 +134,7 @@ export class MembershipManager {
     } satisfies Partial<PeerServiceOptions>;
   }
 
-  /** The incarnation of this member, and those that the cluster knows of the others. */
+  /** This member's incarnation, and the recorded incarnations of the other members. */
   get incarnations(): Incarnations {
     const { founding } = this.#host;
     return {
@@ -189,11 +189,11 @@ export class MembershipManager {
       if (isKnown && known.clientUrls.join(',') === clientUrls.join(',')) return;
       try {
         await propose({ memberAttributes: { raftId, name, clientUrls: [...clientUrls], incarnation } });
-        // The name of a member that is still joining can only be stored once it is in the list.
+        // A joining member's name can only be stored once the member is in the member list.
         if (this.clusterView.self !== undefined) return;
       } catch (err) {
         if (err instanceof EtcdError && err.reason === 'stopped') return;
-        log.debug('publishing this member failed', { err });
+        log.debug('failed to publish this member to the cluster', { err });
         await clock.sleep(heartbeatMs);
       }
     }

@@ -46,7 +46,7 @@ export class Handover {
     if (!leadership.isLeader) return;
     const transferee = transfereeOf(raft.status(), (id) => peers().activeSinceMs(id));
     if (transferee === undefined) return;
-    log.info('handing leadership over', { to: transferee });
+    log.info('transferring leadership', { to: transferee });
     try {
       await this.transfer(transferee);
     } catch (err) {

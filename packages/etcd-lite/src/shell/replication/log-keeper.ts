@@ -29,7 +29,7 @@ const MEMORY_ALONE = { max: MiB / 2, kept: MiB / 4 };
 const MEMORY_FOR_FOLLOWERS_MAX = 64 * MiB;
 const MARK_BYTES = MiB / 8;
 
-/** The number of bytes that had been applied up to and including this entry. */
+/** The total number of bytes applied up to and including this entry. */
 interface Mark {
   readonly index: number;
   readonly bytes: number;
@@ -83,11 +83,11 @@ export class LogKeeper {
     return this.#writing;
   }
 
-  /** Returns a checkpoint that the in-memory log continues from, for a member that needs entries that are no longer in memory. */
+  /** Returns a checkpoint that reaches the start of the in-memory log, for a member that needs entries that are no longer in memory. */
   async snapshot(): Promise<SnapshotSource | undefined> {
     const { checkpointer, raft } = this.#options;
     const isOld = (): boolean => (checkpointer.newest?.index ?? -1) < raft.status().firstIndex - 1;
-    // Tried twice, because the first call may only wait for a checkpoint that began too early.
+    // Try twice, because the first call may just wait for a checkpoint that was already in progress and is too old.
     for (let tries = 0; tries < 2 && isOld(); tries++) await this.checkpoint();
     if (isOld()) return undefined;
     const metadata = checkpointer.newest;

@@ -23,7 +23,7 @@ interface Waiter {
   readonly body: RequestBody;
   readonly deadlineMs: number;
   readonly isForThisTerm: boolean;
-  /** The term in which it was proposed; undefined if it was not yet. */
+  /** The term in which the request was proposed; undefined if it has not been proposed yet. */
   term: number | undefined;
   resolve(response: Init<object>): void;
   reject(error: unknown): void;
@@ -86,7 +86,7 @@ export class Proposals {
     for (const waiter of this.#waiters.values()) if (waiter.term === undefined) this.#proposeAgain(waiter);
   }
 
-  /** The first entry of `term` has been applied: nothing proposed in an earlier term can follow any more. */
+  /** Called when the first entry of `term` has been applied. Proposals from earlier terms can no longer be applied after that. */
   termApplied(term: number): void {
     for (const waiter of this.#waiters.values()) {
       if (waiter.term === undefined || waiter.term >= term) continue;

@@ -35,7 +35,7 @@ export interface RaftNodeOptions {
    * messages to it.
    */
   readonly leaderKnown: () => void;
-  /** Called just before each round, so that requests of this turn can still join it. */
+  /** Called just before each round, so that requests from this event loop iteration can still be included. */
   readonly beforeRound: () => void;
   /** Called when the disk has failed or an invariant was violated. The process must exit. */
   readonly fatal: (error: unknown) => void;
@@ -98,7 +98,7 @@ export class RaftNode {
     else this.wake();
   }
 
-  /** Like `wake`, but without waiting for the end of this turn, because no client is served while the leader changes. */
+  /** Like `wake`, but does not wait for the end of this event loop iteration, because no client is served during a leader change. */
   runSoon(): void {
     queueMicrotask(() => this.#round());
   }
@@ -167,7 +167,7 @@ export class RaftNode {
       this.#taken.push({ ready, isPersisted: false, isApplied: false });
       // A leader applies first, because its clients are waiting. A follower writes first, because the leader is waiting for that.
       if (this.#isLeader || this.#isDriving) this.#applyDurable();
-      // Reads wait by themselves until their index is applied.
+      // Each read then waits until its own index has been applied.
       if (ready.reads.length > 0) this.#options.reads(ready.reads);
     }
   }
@@ -218,7 +218,7 @@ export class RaftNode {
     return this.#taken.slice(0, snapshotAt < 0 ? undefined : Math.max(1, snapshotAt));
   }
 
-  /** Writes the batch as one record. Returns undefined if it is durable already, or if nothing in it has to be. */
+  /** Writes the batch as one record. Returns undefined if the write completed synchronously, or if nothing has to be persisted. */
   #write(batch: readonly Taken[]): Promise<void> | undefined {
     const record = this.#recordOf(batch.map(({ ready }) => ready));
     let written: Promise<void> | undefined;

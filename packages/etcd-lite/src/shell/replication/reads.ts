@@ -5,11 +5,11 @@ import { EtcdError } from '../../core/errors.ts';
 export interface ReadsOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** The first number for contexts. Answers to requests from before a restart must not be mistaken for those of later ones. */
+  /** The first read context number. It keeps responses to requests from before a restart from being mistaken for new ones. */
   readonly firstContext: number;
   readonly readIndex: (context: string) => ReadOutcome;
   readonly applied: () => number;
-  /** Has to make sure that `beforeRound` is called soon. */
+  /** Must ensure that `beforeRound` is called soon. */
   readonly wake: () => void;
 }
 
@@ -38,7 +38,7 @@ export class LinearizableReads {
   #timer: Timer | undefined;
   /** Number of read-index requests that were repeated. */
   slowCount = 0;
-  /** Number of read-index requests that were given up. */
+  /** Number of read-index requests that were abandoned. */
   failedCount = 0;
 
   constructor(options: ReadsOptions) {

@@ -249,8 +249,7 @@ export class GatewayWatcher {
 type Routed = KubeObject & { status?: { parents?: readonly RouteParentStatus[] } };
 
 /**
- * A status list in which other controllers have their own entries, with this controller's entries updated. Undefined if nothing has to be
- * written.
+ * Updates this controller's entries in a status list that it shares with other controllers. Returns undefined if nothing has to be written.
  */
 function withOurs<T extends { readonly controllerName: string }>(
   before: readonly T[] = [],

@@ -32,7 +32,7 @@ export class Cleaner {
   readonly #search: Search;
   /** A field that consists of one of these is never changed, so references between objects stay intact. */
   readonly #names: Set<string>;
-  /** The versions of an object share most of their parts, and so do the cleaned ones. */
+  /** The versions of an object share most of their data, and the cleaned versions share it too. */
   readonly #cleaned = new WeakMap<object, unknown>();
   readonly #texts = new TextCache<string>();
 

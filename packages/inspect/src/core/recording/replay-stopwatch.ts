@@ -8,7 +8,7 @@ const STEP_MS = 100;
 /** With Kubernetes' default timings, pods stay on a dead node for six minutes. */
 const GIVE_UP_MS = 10 * 60_000;
 
-/** The last fault of a single node up to that time. Other members' faults have no stages in the objects. */
+/** The last fault of a single node up to that time. For faults of other members, the objects show no recovery stages. */
 export function lastNodeFault({ recording, startMs }: Replay, timeMs: number): RecordedFault | undefined {
   const isNode = (name?: string) =>
     recording.members.some((member) => member.name === name && member.kind === 'node');

@@ -101,7 +101,8 @@ export function buildTrace(
 
 function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Writes): Span[] {
   const spans = new Map<string, Span>();
-  // All writes of one controller pass name the same watch event, and work is sent again if its write was rejected.
+  // All writes of one controller pass refer to the same watch event, and work is reported again
+  // if its write was rejected. Add each span once.
   const add = (span: Span) => spans.has(span.id) || spans.set(span.id, span);
   const refusalCounts = new Map<string, number>();
   for (const [step, cause] of effects) {
@@ -245,7 +246,7 @@ function notesOf(root: Write, members: readonly Write[], writes: Writes): string
   return notes;
 }
 
-/** A reset deletes an object without leaving a step, so the trace of an earlier write would look current. */
+/** A reset deletes objects without recording a step, so without a note the trace of an earlier write would look current. */
 function deletionNotes(
   root: Write,
   subject: TraceSubject,

@@ -49,7 +49,7 @@ export function rowsOf({ spans }: Trace, hasPhases: boolean): Row[] {
   return rows;
 }
 
-/** A watch may be quicker than etcd's response, but is shown after it. */
+/** A watch event may arrive before etcd's response, but is shown after it. */
 function rankOf({ type }: Span): number {
   return type === 'admission' || type === 'commit' ? 0 : 1;
 }

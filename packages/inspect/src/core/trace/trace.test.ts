@@ -122,7 +122,7 @@ test('TREE-2 a header that names its own or a later write creates no cycle, and 
   assert.equal(traceOf(steps, 'pod/b')?.spans[0]?.actor, 'job (eve)');
 });
 
-test('the last change skips status updates and consequences of earlier changes, even for a deleted object', () => {
+test('the choice of the last change skips status updates and effects of earlier changes, even for a deleted object', () => {
   const steps = [
     write(10, 'create', 'pod/web'),
     write(11, 'update', 'pod/web', { ...by('scheduler', 10), subresource: 'binding' }),
@@ -136,7 +136,7 @@ test('the last change skips status updates and consequences of earlier changes, 
   assert.equal(traceOf(steps, 'pod/none'), undefined);
 });
 
-test('a change that has left the history is reported as missing, not replaced by an older change', () => {
+test('a change that is no longer in the history is reported as missing, not replaced by an older change', () => {
   const made = write(10, 'create', 'deployment/web', { generation: 1 });
   const live = (resourceVersion: string, generation: number) => ({
     uid: 'deployment/web',
@@ -237,7 +237,7 @@ test('a write by a reset counts as the last change, and is labelled as a reset',
   assert.match(at()?.notes.join() ?? '', /no longer exists. It was probably deleted by the reset/);
 });
 
-test('a chain of thousands of writes is continued at the left margin', () => {
+test('a chain of thousands of writes restarts at the left margin instead of being indented further', () => {
   const chain = Array.from({ length: 5000 }, (_, index) =>
     write(index + 2, 'create', `job/${index}`, by('cronjob', index + 1)),
   );
@@ -259,7 +259,7 @@ test('overlapping responses are merged without duplicates', () => {
   assert.deepEqual(joined, { steps: [a, b, c], missing: [], cursor: '2' });
 });
 
-test('every file that a step names exists, and every controller is named with its own file', () => {
+test('every source file that a step refers to exists, and every controller is mapped to its own file', () => {
   for (const file of Object.values(STEP_FILES)) assert.ok(existsSync(join(ROOT, file)), file);
   const textOf = (file: string) => readFileSync(join(ROOT, file), 'utf8');
   for (const [name, file] of CONTROLLER_FILES)

@@ -28,8 +28,8 @@ export interface Write extends Step {
 }
 
 /**
- * How a write without a stated cause is linked: to the last change of the same object, to that of its owner, or to the custom resource that
- * was most recently sent to the writer.
+ * How a write without a stated cause is linked: to the last change of the same object, to the last change of its owner, or to the custom
+ * resource that was most recently sent to the writer.
  */
 export type Inference = 'object' | 'owner' | 'watch';
 
@@ -94,7 +94,7 @@ export class Writes {
     return older.toSorted((a, b) => isOwn(a) - isOwn(b) || b - a);
   }
 
-  /** When the step's component received a revision. For clients that do not report that, it is when the server sent the revision. */
+  /** When the step's component received a revision. For clients that do not report this, the time at which the server sent it is used. */
   seenMs(step: Step, revision: number): number | undefined {
     if (step.note !== undefined) return step.note.causes.find((cause) => cause.revision === revision)?.seenMs;
     return this.#sent.get(step.user)?.find(({ sent }) => sent === revision)?.atMs;

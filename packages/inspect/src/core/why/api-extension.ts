@@ -78,7 +78,7 @@ export function conversionStep(command: string): string {
 export const NO_CONVERSION = { spec: { conversion: { strategy: 'None', webhook: null } } };
 
 interface Related extends Backends {
-  /** Whether `awaited` is an object of this kind, and not the webhook's Service. */
+  /** Whether `awaited` is an object of this kind rather than the webhook's Service. */
   awaitsObject: boolean;
 }
 

@@ -72,7 +72,7 @@ export const deletionRules: Rules<AnyObject, Related> = {
   },
 };
 
-/** WHY-2: what the deletion of its claim does to a volume's data. Assumes data loss if the volume could not be read. */
+/** WHY-2: says what happens to a volume's data when its claim is deleted. Assumes data loss if the volume could not be read. */
 function dataWarning(name: string | undefined, volume: PersistentVolume | undefined): string {
   const policy = volume?.spec?.persistentVolumeReclaimPolicy;
   if (policy === 'Retain') return `The data of volume ${name} is kept, because its reclaim policy is Retain.`;
@@ -148,7 +148,7 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
   return because('finalizer', removed, held, next);
 }
 
-/** Explains a deletion that waits for `facts.awaited` to be deleted first. `problem` is that object's own. */
+/** Explains a deletion that waits for `facts.awaited` to be deleted first. `problem` is the awaited object's problem. */
 export function whyAwaited(
   facts: Facts,
   problem: Explanation | undefined,

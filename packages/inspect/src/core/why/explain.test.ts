@@ -121,7 +121,7 @@ suite('why a pod does not run', () => {
     await recreate('init', pod.spec);
   });
 
-  test("each of the kubelet's evictions has its own answer", async () => {
+  test('each kind of kubelet eviction has its own explanation', async () => {
     const limits = { 'ephemeral-storage': '1Ki' };
     const model = await run('model', {}, { resources: { limits } });
     const usage = { memoryBytes: 0, diskBytes: 0, processCount: 0, containers: new Map() };
@@ -185,7 +185,7 @@ suite('why a pod does not run', () => {
     await answers('shrunk', /^$/);
   });
 
-  test('a CronJob that has missed a start is a problem without any event, until its deadline is changed', () => {
+  test('a CronJob that has missed a start is reported as a problem even without an event, until its deadline is changed', () => {
     const at = (time: string, spec: object, editedAt = '00:00:00') => {
       const day = (clock: string) => `2026-01-01T${clock}Z`;
       const metadata = { name: 'x', uid: 'x', resourceVersion: '1', creationTimestamp: day('00:00:00') };
@@ -217,7 +217,7 @@ suite('why a pod does not run', () => {
     );
   });
 
-  test('a node is explained while it is under pressure, and no longer when the pressure is over', () => {
+  test('node pressure is reported only while it lasts', () => {
     const healthy = must(node.client.objects(Node)[0]);
     const facts = { ...factsOf('none'), subject: { ...NODES, namespace: undefined, name: 'node-1' } };
     for (const pressure of ['MemoryPressure', 'DiskPressure', 'PIDPressure']) {

@@ -28,7 +28,7 @@ export interface Diagnosis {
   readonly details: readonly string[];
   /** The reads that failed. */
   readonly unread: readonly string[];
-  /** Always set for a problem. A pod that has completed has one too. */
+  /** Always set if the outcome is `problem`, and also for a completed pod. */
   readonly explanation: Explanation | undefined;
 }
 

@@ -203,7 +203,7 @@ export function patchIn(namespace: string | undefined, target: string, change: o
   return kubectlIn(namespace, 'patch', target, '--type=merge', '-p', JSON.stringify(change));
 }
 
-/** When anything but the status was last written, or 0 if that is unknown. */
+/** When any field other than the status was last written, or 0 if that is unknown. */
 export function lastEditMs(object: Facts['object']): number {
   const edits = (object?.metadata.managedFields ?? []).filter(({ subresource }) => subresource !== 'status');
   return Math.max(0, ...edits.map(({ time }) => Date.parse(time ?? '') || 0));

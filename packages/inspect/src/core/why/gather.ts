@@ -18,7 +18,7 @@ import { EVENTS, isKind, type Kind, LEASES, PODS, pathOf, type Read } from './ki
 import { hasExpired, memberOf } from './node.ts';
 import type { Lookup } from './rules.ts';
 
-/** The most objects that one question examines. */
+/** The maximum number of objects that one question examines. */
 const OBJECTS_MAX = 200;
 
 /** Rejects only if the object itself cannot be read. Other failures are listed in `unread`. */
@@ -70,7 +70,7 @@ class Question {
     return { ...facts, ...related, isIncomplete: related === undefined, noController };
   }
 
-  /** An event names the version of the pod that it is about, and the API can list that version until etcd is compacted. */
+  /** An event records the resourceVersion of its pod, and the API can list that version until etcd is compacted. */
   async #lastState({ subject, events }: Facts): Promise<Pod | undefined> {
     const version = Math.max(
       0,

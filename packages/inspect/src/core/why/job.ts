@@ -204,7 +204,7 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
 /** Allows for the controller's status update, and for a browser's clock skew. */
 const START_SLACK_MS = 5000;
 
-/** The controller ignores a time whose deadline has passed, and mostly writes no event about it, so the schedule is checked here. */
+/** The controller skips a scheduled time whose deadline has passed, usually without an event, so the schedule is checked here. */
 function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undefined {
   const { object, nowMs } = facts;
   const seconds = object.spec.startingDeadlineSeconds;

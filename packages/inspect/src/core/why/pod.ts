@@ -79,7 +79,7 @@ export const podRules: Rules<Pod, Related> = {
   },
 };
 
-/** A program often fails or hangs because it cannot connect. Whether a policy is the cause depends on the program, so it is only named. */
+/** A program often fails or hangs because it cannot connect. A policy may or may not be the cause, so it is only mentioned. */
 function withPolicies({ object, policies = [] }: Known<Pod, Related>, found: Finding): Finding {
   const [ingress, egress] = [
     restrictionOf(policies, object, 'Ingress'),

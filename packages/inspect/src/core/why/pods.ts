@@ -11,7 +11,7 @@ export function selecting(selector: Parameters<typeof formatLabelSelector>[0]): 
   return text.startsWith('<') ? {} : { labelSelector: text };
 }
 
-/** The step for a selector that matches no pods. */
+/** The suggested next step for a selector that matches no pods. */
 export function noPodsStep(facts: Facts): string {
   return `Correct the selector, or create the pods. ${kubectl(facts, 'get', 'pods', '--show-labels')} shows their labels.`;
 }

@@ -53,7 +53,7 @@ export const rolloutRules: Rules<Workload, Related> = {
     const pods = (await look.list<Pod>(PODS, query)).filter(ownedBy(...owners));
     const active = pods.filter(isActive);
     const { isComplete, wanted } = progressOf(kind, workload);
-    // Evicted pods stay behind when they have been replaced. Only a StatefulSet or DaemonSet has to remove them first.
+    // Evicted pods remain after they have been replaced. Only a StatefulSet or DaemonSet has to remove them before replacing them.
     const relevant = isComplete
       ? active
       : pods.filter(

@@ -6,7 +6,7 @@ import type { Kind } from './kinds.ts';
 /** Reads the cluster. Objects are looked up in the subject's namespace, and `cluster` reads outside it. */
 export interface Lookup {
   readonly subject: Subject;
-  /** False for an object that is examined because another one waits for it. */
+  /** True for the object that the user asked about. False for an object that is examined because another one waits for it. */
   readonly isAsked: boolean;
   /** The subject's events, the newest first. */
   readonly events: Facts['events'];
@@ -18,7 +18,7 @@ export interface Lookup {
   optional<T>(reading: Promise<T>): Promise<T | undefined>;
   /** Rejects if the resources of the `required` API group cannot be discovered. */
   resources(required?: string): Promise<readonly DiscoveredResource[]>;
-  /** The facts about another object. Undefined without a name, and for an object that led to this one. */
+  /** The facts about another object. Undefined if no name is given, or if that object is already in the chain that led to this one. */
   about(kind: Kind, name: string | undefined): Promise<Facts | undefined>;
   /** The facts about the first of these objects that has a problem. */
   firstProblem(objects: readonly Subject[]): Promise<Facts | undefined>;

@@ -143,7 +143,7 @@ function candidates({ nodes = [], object }: Known<Pod, Unscheduled>): Node[] {
   return nodes.filter((node) => nodeAffinityMatches(object, node));
 }
 
-/** Explains the other steps, and is not an alternative to them. */
+/** This remark explains the other steps. It is not an alternative to them. */
 const VOLUME_REMARK = 'Its volume can only be used on certain nodes, so one of those must accept the pod.';
 const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
   [/Insufficient/, "Lower the pod's `resources.requests`, or add a node that has enough room."],
@@ -201,7 +201,7 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
 /** The step for a pod or template whose selector and affinity match no node. */
 export function selectorStep({ nodeSelector = {}, affinity }: Pod['spec'], node = 'NODE'): string {
   const labels = Object.entries(nodeSelector).map(([key, value]) => `${key}=${value}`);
-  // The well-known labels say what a node is, so changing them would only hide the mistake.
+  // Well-known labels describe facts about a node, so changing them would only hide the mistake.
   if (
     labels.length === 0 ||
     affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ||

@@ -42,7 +42,7 @@ export async function workloadWith(
   return (await look.firstProblem(subjects)) ?? (subjects[0] && look.about(subjects[0], subjects[0].name));
 }
 
-/** Undefined unless `facts.awaited` is from `workloadWith`. `lack` is the start of a sentence, and `problem` is the workload's own. */
+/** Undefined unless `facts.awaited` is from `workloadWith`. `lack` is the start of a sentence, and `problem` is the workload's problem. */
 export function whyWorkloadLacksPods(
   { awaited }: Facts,
   lack: string,

@@ -36,7 +36,7 @@ export interface CsiVolumesOptions extends Pick<KubeletContext, 'nodeName' | 'cl
   onChange?(): void;
 }
 
-/** Stored beside a mount, so that a kubelet that no longer knows the pod can unmount it. */
+/** Stored next to a mount, so that the kubelet can unmount it even if it no longer knows the pod. */
 interface MountRecord {
   readonly driver: string;
   readonly handle: string;
@@ -80,7 +80,7 @@ const ATTACH_POLL_MS = 200;
  */
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
-  /** Mount points that this process has published, each with the call to repeat if its driver asks for that. */
+  /** The mount points that this process has published, each with the call to repeat if the driver requires republishing. */
   readonly #published = new Map<string, (() => Promise<void>) | undefined>();
   /** Driver and handle → the operation in progress, because staging and unstaging must not overlap. */
   readonly #busy = new Map<string, Promise<unknown>>();

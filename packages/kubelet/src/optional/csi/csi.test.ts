@@ -144,7 +144,7 @@ suite('CSI', () => {
     assert.deepEqual(await readdir(join(folder, 'data/disk')), ['file']);
   });
 
-  test('CSI-1 a kubelet that does not know the pod unmounts its volumes from their records', async () => {
+  test('CSI-1 a kubelet unmounts the volumes of an unknown pod by using their stored records', async () => {
     await volumes.setUp(pod('c'), request());
     const start = driver.calls.length;
     const next = new CsiVolumes({
@@ -241,7 +241,7 @@ suite('CSI', () => {
     await assert.rejects(stat(path));
   });
 
-  test('a driver that requests tokens gets the pod’s, and fresh ones when it is called again', async () => {
+  test('a driver that requests tokens gets the pod’s tokens, and fresh ones when it is called again', async () => {
     const key = 'csi.storage.k8s.io/serviceAccount.tokens';
     const tokenRequests = [{ audience: 'vault', expirationSeconds: 600 }, { audience: '' }];
     for (const place of ['volumeContext', 'secrets']) {

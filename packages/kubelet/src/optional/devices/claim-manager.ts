@@ -26,7 +26,7 @@ interface PreparedClaim extends ClaimName {
 /**
  * Asks the drivers to prepare the devices that the scheduler has allocated to pods' claims.
  * Invariants
- *   DRA-1  what a driver is asked to prepare is recorded first: nothing stays prepared without a record
+ *   DRA-1  a claim is recorded before a driver is asked to prepare it, so nothing stays prepared without a record
  *   DRA-2  a claim is unprepared only when no pod of the node has it any more
  */
 export class ClaimManager {
@@ -187,7 +187,7 @@ function isReady({ drivers }: PreparedClaim): boolean {
   return Object.values(drivers).every((devices) => devices !== null);
 }
 
-/** `gpu` also matches a request whose first alternative is called `gpu/big`. */
+/** A request named `gpu` also matches its subrequests, such as `gpu/big`. */
 function isFor(requestNames: readonly string[], request: string): boolean {
   return requestNames.length === 0 || requestNames.some((name) => name.split('/')[0] === request);
 }
@@ -227,7 +227,7 @@ function claimsOf(pod: PodObject): ReadonlySet<string> {
   return new Set([...claimNames(pod).values(), ...(extended === undefined ? [] : [extended])]);
 }
 
-/** The pod's names for its claims, and the names of the claim objects. A claim that was not needed has no object. */
+/** Maps the claim names in the pod's spec to the names of the ResourceClaims. A claim that was not needed has no ResourceClaim. */
 function claimNames({ spec, status }: PodObject): ReadonlyMap<string, string> {
   const made = new Map(
     (status?.resourceClaimStatuses ?? []).map(({ name, resourceClaimName }) => [name, resourceClaimName]),

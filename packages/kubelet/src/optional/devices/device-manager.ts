@@ -36,7 +36,7 @@ const CHECKPOINT = 'kubelet_internal_checkpoint';
 const ABSENCE_MS = 5 * 60_000;
 const NO_OPTIONS = { preStartRequired: false, getPreferredAllocationAvailable: false };
 
-/** The number of devices of a resource, and of the healthy ones. */
+/** The total number of devices of a resource, and the number of healthy ones. */
 export interface DeviceCount {
   readonly capacity: number;
   readonly allocatable: number;

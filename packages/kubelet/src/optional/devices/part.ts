@@ -1,8 +1,8 @@
 /**
- * Devices for containers. `device-manager.ts` hands out those of device plugins (`device-plugin.ts`), which concern the kubelet alone.
- * `claim-manager.ts` has the drivers for dynamic resource allocation (`dra-driver.ts`) prepare those of a pod's claims. `cdi.ts` reads what
- * a device adds to a container, and `pod-resources.ts` tells monitoring agents which pod has which device.
- * Its other parts are `optional/devices/` in `apiserver`, `scheduler` and `controller-manager`; its kinds are in `api/src/kinds/resource/`.
+ * Devices for containers. `device-manager.ts` allocates the devices of device plugins (`device-plugin.ts`), which only involve the kubelet.
+ * `claim-manager.ts` asks DRA drivers (`dra-driver.ts`) to prepare the devices of a pod's claims. `cdi.ts` reads what a device adds to a
+ * container, and `pod-resources.ts` tells monitoring agents which pod has which device. Its other parts are `optional/devices/` in
+ * `apiserver`, `scheduler` and `controller-manager`; its kinds are in `api/src/kinds/resource/`.
  */
 import { join } from 'node:path';
 import type { PodStatus, ResourceStatus } from '@kubelab/api';

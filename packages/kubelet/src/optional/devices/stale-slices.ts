@@ -11,7 +11,7 @@ const GRACE_PERIOD_MS = 30_000;
 export function deleteStaleSlices(
   { client, clock, log, nodeName }: Pick<KubeletContext, 'client' | 'clock' | 'log' | 'nodeName'>,
   drivers: () => readonly Pick<DraDriver, 'name' | 'isReachable'>[],
-  /** The names of drivers that have registered since the last check, and may be gone again. */
+  /** The names of drivers that have registered since the last check, even if they have since stopped. */
   registered: Set<string>,
   signal: AbortSignal,
 ): Promise<void> {

@@ -135,7 +135,7 @@ async function restart({ engine, parts, query, signal, reply }: Exchange): Promi
   );
 }
 
-/** `k8s_web_web-0_default_<uid>_0` without its last number. */
+/** A container name such as `k8s_web_web-0_default_<uid>_0`, without the trailing attempt number. */
 function placeOf({ name }: Container): {
   readonly pod: string | undefined;
   readonly place: string | undefined;

@@ -19,7 +19,7 @@ const flags = {
   },
   'run-dir': {
     type: 'string',
-    // Like the runtime's own socket, this one cannot be reached by pods that mount the node's folders.
+    // Pods that mount the node's folders cannot reach this socket, just as they cannot reach the runtime's own socket.
     default: '/run/containerd',
     description: 'the folder in which the API’s socket is created',
   },

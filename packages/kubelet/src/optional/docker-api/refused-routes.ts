@@ -1,4 +1,4 @@
-/** Commands that a node's containerd cannot carry out, each with what to use instead. */
+/** Commands that a node's containerd does not support, each with a suggested alternative. */
 import { HttpError } from '../../http-error.ts';
 import type { Route } from './server.ts';
 

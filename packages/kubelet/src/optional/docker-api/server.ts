@@ -37,7 +37,7 @@ const BODY_BYTES_MAX = 4 * 1024 * 1024;
 /** Serves the routes to `docker` clients. The first matching route handles a request. */
 export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Server {
   const table = routes.map(({ on, handle }) => ({ expression: expressionOf(on), handle }));
-  // An archive for "docker load" or "docker cp" may take any time.
+  // Transferring an archive for "docker load" or "docker cp" may take arbitrarily long.
   const server = http.createServer(
     { requestTimeout: 0 },
     (request, response) => void answer(request, response),

@@ -127,7 +127,7 @@ function shownStats(container: Container, now: Sample, before: Sample | undefine
         ? {}
         : {
             usage: counted.memoryBytes,
-            // Clients subtract the inactive cache by this name on both versions of cgroups.
+            // Clients read the inactive cache under this name on both cgroup versions, and subtract it from the usage.
             stats: {
               inactive_file: counted.memoryBytes - counted.workingSetBytes,
               total_inactive_file: counted.memoryBytes - counted.workingSetBytes,

@@ -22,7 +22,7 @@ export function nodeCpus(machine: CpuTopology, count: number, nodeName: string):
       toMachine: (cpus) => formatCpuSet(new Set([...cpus].flatMap((cpu) => ids[cpu % ids.length] ?? []))),
     };
   }
-  // `node-2` is the second one.
+  // For example, `node-2` is the second node.
   const index = Math.max(0, Number(/(\d{1,4})$/.exec(nodeName)?.[1] ?? 1) - 1);
   const first = (index * count) % machine.length;
   const topology = [...machine, ...machine].slice(first, first + count);

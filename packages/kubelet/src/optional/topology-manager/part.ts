@@ -15,7 +15,7 @@ type Hints = readonly (readonly TopologyHint[])[];
 /** A manager of a resource with NUMA affinity. */
 interface HintProvider {
   hints(pod: PodObject, container: PodContainer): Hints;
-  /** For all of these containers together. */
+  /** The hints for all of these containers together. */
   podHints(pod: PodObject, containers: readonly PodContainer[]): Hints;
   /**
    * Prefers the NUMA nodes in `nodes`. Throws if there is not enough of the resource. May also return a rejection with a specific reason.
@@ -23,7 +23,7 @@ interface HintProvider {
   assign(pod: PodObject, container: PodContainer, nodes: NodeMask | undefined): Refusal | undefined;
   readonly assignments: {
     podUids(): readonly string[];
-    /** Returns whether the pod had anything. */
+    /** Returns whether the pod had any resources assigned. */
     release(podUid: string): boolean;
   };
   /** Records the assignments, and applies them to running containers. */
@@ -58,7 +58,7 @@ export class TopologyManager implements OptionalPart {
     this.#workers = workers;
   }
 
-  /** Allocates the exclusive resources of the pod's containers. A rejected pod keeps none. */
+  /** Allocates the exclusive resources of the pod's containers. If the pod is rejected, they are all released. */
   async admit(pod: PodObject): Promise<Refusal | undefined> {
     // An earlier kubelet may have admitted this pod without starting it.
     for (const podUid of [...this.endedPods(), pod.metadata.uid]) this.#forget(podUid);

@@ -5,7 +5,7 @@ interface PolicyState {
   readonly policyName: string;
 }
 
-/** What a manager has assigned, in upstream's format without its checksum. */
+/** A manager's saved assignments, in upstream's format but without the checksum. */
 export class StateFile<State extends PolicyState> {
   readonly #path: string;
   readonly #manager: string;

@@ -11,7 +11,7 @@ import {
 } from '../types.ts';
 import { NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION, PROTOCOL } from './messages.ts';
 
-/** Parts of /proc and /sys that reveal or change too much of the machine: upstream's lists. */
+/** Upstream's lists of paths in /proc and /sys that would let a container see or change too much of the machine. */
 const MASKED_PATHS = [
   '/proc/asound',
   '/proc/acpi',

@@ -88,7 +88,7 @@ export class Ctr {
   async push(name: string, credentials: RegistryCredentials | undefined): Promise<void> {
     const login =
       credentials === undefined ? [] : ['--user', `${credentials.username}:${credentials.password}`];
-    // As Docker does, a registry on this machine is also reached without TLS.
+    // As in Docker, a registry on this machine is accessed without TLS.
     const isLocal = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:|\/)/.test(name);
     await this.#run([...(await this.#images('push')), ...(isLocal ? ['--plain-http'] : []), ...login, name]);
   }

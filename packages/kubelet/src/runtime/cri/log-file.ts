@@ -45,7 +45,7 @@ const CHUNK_BYTES = 64 * 1024;
 const POLL_MS = 500;
 
 export interface ReadLogOptions extends LogOptions {
-  /** By default that of CRI. */
+  /** Defaults to CRI's log format. */
   readonly format?: LogFormat;
   /** Whether the container is still running, so that the log may grow. */
   isRunning(): Promise<boolean>;
@@ -74,7 +74,7 @@ export async function readLog(
   const { format = CRI_LOGS } = options;
   const startsLine = { stdout: true, stderr: true };
   const hasRange = options.sinceMs !== undefined || options.untilMs !== undefined;
-  // Lines of the same stream are sent together, because single ones would take many times as long.
+  // Lines of the same stream are sent in batches, because sending them one by one would be many times slower.
   const send = async (lines: readonly Buffer[]) => {
     let stream: LogEntry['stream'] = 'stdout';
     let texts: Buffer[] = [];
@@ -139,7 +139,7 @@ async function logFiles(path: string, { isOldestFirst }: LogFormat): Promise<str
   return [...sorted.map((name) => join(dirname(path), name)), ...(isThere ? [path] : [])];
 }
 
-/** Opens all files of the log, each once, also if they are rotated meanwhile. */
+/** Opens each file of the log exactly once, even if the files are rotated in the meantime. */
 async function openParts(path: string, format: LogFormat): Promise<LogPart[]> {
   for (;;) {
     const names = await logFiles(path, format);
@@ -158,7 +158,7 @@ async function inodeOf(path: string): Promise<number | undefined> {
   return (await stat(path).catch(() => undefined))?.ino;
 }
 
-/** The files that follow this one. If it was deleted, all others are newer. */
+/** The files that are newer than `last`. If `last` was deleted, all remaining files are newer. */
 async function newerParts(path: string, last: LogPart | undefined, format: LogFormat): Promise<LogPart[]> {
   const present = await inodeOf(path);
   // During a rotation, the runtime keeps writing to the old file.
@@ -227,7 +227,7 @@ async function* linesFromEnd(
   file: FileHandle,
 ): AsyncGenerator<{ readonly line: Buffer; readonly offset: number }> {
   let start = (await file.stat()).size;
-  /** What was read of the file from `start` on, without the lines that were returned. */
+  /** The data read from `start` on that has not been returned as lines yet. */
   let rest: Buffer = Buffer.alloc(0);
   let isComplete = false;
   while (start > 0) {

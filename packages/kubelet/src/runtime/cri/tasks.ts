@@ -81,7 +81,7 @@ export class Tasks {
         io.signal.addEventListener('abort', stop, { once: true });
         if (input !== undefined && io.stdin !== undefined) {
           io.stdin.pipe(input);
-          // The pipe alone would stay open, because containerd has it open as well.
+          // Closing the pipe here is not enough, because containerd also holds it open.
           input.once('finish', () => {
             this.#call('CloseIO', { ...place, stdin: true }).catch(() => undefined); // the command has just exited
           });

@@ -11,7 +11,7 @@ interface Mount {
   readonly folder: string;
 }
 
-/** The mounts of cgroups do not change, while the table grows with every pod, so it is read once. */
+/** The mount table is read only once, because it grows with every pod and the cgroup mounts never change. */
 const mountsByRoot = new Map<string, readonly Mount[]>();
 
 /**

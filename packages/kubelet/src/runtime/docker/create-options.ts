@@ -11,7 +11,7 @@ export function sandboxOptions(
   config: PodSandboxConfig,
   image: string,
   node: string,
-  /** The engine's default is 0, which is lower than a rootless node may set. */
+  /** The engine's default is 0, which is lower than the minimum that a rootless node can set. */
   oomScoreMin = 0,
 ): ContainerCreateOptions {
   const { pod, namespaces, dns, domainname } = config;
@@ -128,7 +128,7 @@ function hostConfig(
     SecurityOpt: [
       ...(security.noNewPrivileges ? ['no-new-privileges'] : []),
       ...seccompOption(security.seccomp, profile),
-      // The files of volumes have no labels that would allow a confined container to read them.
+      // Volume files lack the SELinux labels that a confined container would need in order to read them.
       ...(hasSelinux === true && !securityModules.some((option) => option.startsWith('label='))
         ? ['label=disable']
         : []),

@@ -6,7 +6,7 @@ import { type Clock, errorMessage, type Timer } from '@kubelab/component-base';
 import { RuntimeError } from '../types.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
-/** Time for which an idle connector is kept, because another connection often follows. */
+/** How long an idle connector is kept, because another connection often follows. */
 const IDLE_MS = 30_000;
 
 /** The network namespace of a pod. */

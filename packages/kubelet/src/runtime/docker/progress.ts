@@ -7,7 +7,7 @@ interface ProgressLine {
   readonly errorDetail?: { readonly message?: string };
 }
 
-/** Each line reports one step or one event, so a line that is longer than this is neither. */
+/** Each line reports a single step or event, so a line that is longer than this cannot be valid. */
 const LINE_CHARS_MAX = 1024 * 1024;
 
 /**

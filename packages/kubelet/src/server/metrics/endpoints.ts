@@ -29,7 +29,7 @@ export interface MetricsDeps extends Pick<KubeletContext, 'runtime' | 'log' | 'c
 export class MetricsEndpoints {
   readonly health = new HealthMetrics();
   readonly #deps: MetricsDeps;
-  /** Undefined on a hollow node, whose containers count as using what they request. */
+  /** Undefined on a hollow node, where a container's usage is assumed to equal its requests. */
   readonly #meters: { readonly sampler: StatsSampler; readonly disk: DiskMetrics } | undefined;
   readonly #volumes: VolumeFigures;
 

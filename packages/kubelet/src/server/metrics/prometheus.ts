@@ -7,7 +7,7 @@ import type { Sample } from './sampler.ts';
 type Pick<T> = (sample: Sample) => T;
 const seconds = (nanoseconds: number) => nanoseconds / 1e9;
 
-/** By Prometheus' convention the names of counters, and no others, end with `_total`. */
+/** By Prometheus convention, a name ends with `_total` if and only if the metric is a counter. */
 export function family(name: string, help: string, samples: readonly MetricSample[]): MetricFamily {
   return { name, help, type: name.endsWith('_total') ? 'counter' : 'gauge', samples };
 }
@@ -158,7 +158,7 @@ const INTERFACE = [
   ],
 ] as const;
 
-/** `/metrics/cadvisor`: containers have their names, pods an empty `container`, and the node is `/`. */
+/** `/metrics/cadvisor`: container series have the container's name, pod series have an empty `container`, and the node is `/`. */
 export function cadvisorMetrics(
   node: Sample | undefined,
   pods: readonly PodFigures[],

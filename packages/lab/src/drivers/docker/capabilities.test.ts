@@ -30,7 +30,7 @@ test('a node starts without a capability that the engine rejects by name', async
   assert.deepEqual(await granted(t, 'SYS_RESOURCE', error), [...POD_CAPABILITIES, ...newer]);
 });
 
-test('if runc names no capability, a node starts with the common ones', async (t) => {
+test("if runc's error does not name a capability, a node starts with the common capabilities", async (t) => {
   assert.deepEqual(await granted(t, 'SYS_RESOURCE', NO_NAME), POD_CAPABILITIES);
 });
 

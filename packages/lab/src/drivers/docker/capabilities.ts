@@ -1,7 +1,7 @@
-/** The capabilities that a node's container has for the sake of its pods. docs/reference/nodes.md lists them. */
+/** The capabilities that a node's container needs for its pods. docs/reference/nodes.md lists them. */
 import { docker, EngineError, tryDocker } from './engine.ts';
 
-/** Every supported engine knows these, so the Compose file can name them too. */
+/** Every supported engine has these capabilities, so the Compose file can list them too. */
 export const POD_CAPABILITIES: readonly string[] = [
   'DAC_READ_SEARCH',
   'IPC_LOCK',
@@ -13,10 +13,10 @@ export const POD_CAPABILITIES: readonly string[] = [
   'SYS_NICE',
 ];
 
-/** Engines in sandboxes often lack the first. The others need Linux 5.9 and Docker 23. */
+/** Engines in sandboxes often lack SYS_RESOURCE. The others need Linux 5.9 and Docker 23. */
 const WHERE_AVAILABLE = ['SYS_RESOURCE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
 
-/** Starts a node's container with as many of these capabilities as the engine grants. An engine cannot be asked which it has. */
+/** Starts a node's container with as many of these capabilities as the engine grants. There is no way to query which ones it supports. */
 export async function runNode(
   name: string,
   words: readonly string[],

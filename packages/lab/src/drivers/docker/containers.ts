@@ -218,7 +218,7 @@ export function sharedVolumeName(plan: LabPlan): string {
 
 /** Folders and ports of the machine that the configuration asks for. */
 function extras({ node }: MemberPlan, context: ContainerContext): string[] {
-  // The node covers /var/log with a folder of its data, and takes the mounts in that folder along.
+  // The node mounts one of its data folders over /var/log, so mounts below /var/log are placed in that folder.
   const placed = (node?.mounts ?? []).map((mount) => ({
     ...mount,
     containerPath: holdsPodLogs(mount.containerPath)
@@ -256,7 +256,7 @@ function nodeWords(plan: LabPlan, member: MemberPlan, context: ContainerContext)
   ].flat();
 }
 
-/** Engines turn IPv6 off on a container's loopback, and pods' addresses need it on all interfaces. */
+/** Engines disable IPv6 on a container's loopback interface, but pod addresses need it on all interfaces. */
 export const IPV6_SYSCTLS = { 'net.ipv6.conf.all.disable_ipv6': '0' } as const;
 
 const CPU_PERIOD_US = 100_000;

@@ -69,7 +69,7 @@ export class DockerDriver implements Driver {
     const engine = await engineKind();
     await prepareEngine(lab, engine);
     const image = await ensureImage(tell);
-    // In a container, the engine may be the host's.
+    // If kubelab runs in a container, the engine may be on the host and may not see the lab's folder.
     if (engine.isInVm || existsSync('/.dockerenv')) await requireSharedFolder(lab.folder, image);
     await prepareHosts(lab);
     await ensureNetwork(lab);

@@ -14,7 +14,7 @@ const REPOSITORY = 'kubelab';
 export const PUBLIC_BASE = 'node:24-trixie-slim';
 /** A checkout has a lock file, an installed package has bundles. */
 const IS_CHECKOUT = existsSync(join(ROOT, 'package-lock.json'));
-/** The sources of the image. Any change in them makes a new tag. */
+/** The sources of the image. Any change to them results in a new tag. */
 const SOURCES = ['packages', 'proto', 'images', 'package.json', IS_CHECKOUT ? 'package-lock.json' : 'dist'];
 const BUILD = IS_CHECKOUT ? 'images/build.ts' : 'dist/build-image.js';
 /** Files that `.dockerignore` leaves out of the image. */

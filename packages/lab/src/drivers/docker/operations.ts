@@ -58,7 +58,7 @@ export async function reconnectContainer(
     await docker('network', 'connect', '--alias', name, network, container);
 }
 
-/** A node that is down has no rules. If it is marked as cut off, it gets them when it starts. */
+/** A node that is down has no rules. If it is marked as cut off, the rules are added when it starts. */
 async function changeRules(container: string, rules: string): Promise<void> {
   const found = await inspect(container, '{{.State.Status}} {{.Image}}');
   const [state, image = ''] = found.trim().split(' ');

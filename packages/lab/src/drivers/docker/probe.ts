@@ -20,7 +20,7 @@ import { missingTools } from '../../tools.ts';
 import type { Probe } from '../driver.ts';
 
 const ANSWER_MS = 15_000;
-/** Docker Desktop wakes from its Resource Saver mode within ten seconds. A start of its virtual machine takes longer. */
+/** Docker Desktop wakes from its Resource Saver mode within ten seconds. Starting its virtual machine takes longer. */
 export const WAKING_MS = 60_000;
 const RETRY_MS = 500;
 const AS_JSON = ['--format', '{{json .}}'];
@@ -82,7 +82,7 @@ function otherSockets(): string[] {
 export interface EngineKind {
   readonly isPodman: boolean;
   readonly isRootless: boolean;
-  /** True if the engine has neither this machine's files nor its loopback. */
+  /** True if the engine shares neither this machine's files nor its loopback interface. */
   readonly isInVm: boolean;
 }
 

@@ -5,7 +5,7 @@ import type { LabPlan, MemberPlan } from '../../core/plan.ts';
 
 export type MemberCommands = Readonly<Record<string, readonly string[]>>;
 
-/** The signals by which a reset kills and starts the controller manager and the scheduler in such a container. */
+/** The signals that a reset uses to kill and start the controller manager and the scheduler in a shared container. */
 export const CONTROLLER_SIGNALS = { kill: 'SIGTTIN', start: 'SIGTTOU' } as const;
 
 const FLAG = '--members=';

@@ -6,7 +6,7 @@
 program_folders='/bin /sbin /lib /lib32 /lib64 /libx32 /nix/store
   /usr/bin /usr/sbin /usr/lib /usr/lib32 /usr/lib64 /usr/libx32 /usr/libexec /usr/share /usr/include
   /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/lib64 /usr/local/libexec /usr/local/share'
-# These programs may be installed elsewhere. In that case only their files are exposed, not the folders around them.
+# These programs may be installed elsewhere. In that case only their files are exposed, not the folders that contain them.
 programs='containerd containerd-shim-runc-v2 crictl ctr docker docker-init docker-proxy dockerd kubectl runc'
 etc_files='alternatives apparmor apparmor.d ca-certificates/extracted crypto-policies debian_version ethertypes gai.conf host.conf hosts
   inputrc iproute2 ld.so.cache ld.so.conf ld.so.conf.d ld-musl-*.path localtime mime.types nsswitch.conf os-release pki/ca-trust/extracted
@@ -20,7 +20,7 @@ must mkdir -m 700 root
 must ln -s ../run ../run/lock var
 must cd ..
 
-# Files that not every user of the machine may read are left out, such as a private key in ssl/certs.
+# Files that are not world-readable are left out, such as a private key in ssl/certs.
 (cd /etc && find $etc_files ! -type l ! -perm -o=r -prune -o -print0 2>/dev/null | tar -cf - --null --no-recursion -T -) |
   tar -xf - -C base-etc || must false "copying files of /etc"
 # System accounts only, without password hashes or group members.
@@ -58,7 +58,7 @@ mounts=
 for path in $program_folders; do allow "$path"; done
 while IFS= read -r path; do
   allow "$path"
-  # A Node from a package manager such as Homebrew has its libraries beside it.
+  # Node.js from a package manager such as Homebrew keeps its libraries next to the binary.
   [ -f "$path" ] && [ -x "$path" ] || continue
   for library in $(ldd "$path" 2>/dev/null | grep -o '/[^ ]*'); do allow "$library"; done
 done <<END

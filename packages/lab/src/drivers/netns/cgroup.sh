@@ -6,7 +6,7 @@ lab_cgroup=${cgroup%/*}
 
 # In the root cgroup, each process or session gets the same CPU share as the whole cgroup of the lab's nodes. Without a higher weight, the
 # nodes would starve on a busy machine and become NotReady.
-share_cpu() { # file, weight of one node, greatest weight
+share_cpu() { # file, weight of one node, maximum weight
   [ -f "$1" ] || return 0
   weight=0
   for node in "${1%/*}"/*/; do weight=$((weight + $2)); done

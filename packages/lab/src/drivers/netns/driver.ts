@@ -152,7 +152,7 @@ export class NetnsDriver extends ProcessDriver {
   ): Promise<readonly string[]> {
     const pid = (await super.status(lab)).get(node.name)?.pid;
     if (pid === undefined) throw new Error(`${node.name} is not running`);
-    // The path is /run and not /var/run, because that link would lead to the host's own engine.
+    // The path uses /run, because /var/run is a link that would resolve to the host's own engine.
     return ['docker', '-H', `unix:///proc/${await firstProcess(pid)}/root${socket}`, ...args];
   }
 
@@ -216,7 +216,7 @@ async function requireOwnUplink(plan: LabPlan): Promise<void> {
   );
 }
 
-/** Whether the namespaces of this name hold the network of another lab: their bridge is then not connected to this lab's interface. */
+/** Whether the namespaces with this name belong to another lab, in which case their bridge is not connected to this lab's interface. */
 async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
   if (plan.joined !== undefined) return false;
   const names = networkNames(plan);
@@ -297,7 +297,7 @@ async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void
   for (const line of list.split('\n').filter(Boolean)) {
     const [top = '', lowest = ''] = line.split('\t');
     for (let path = lowest; path.length >= top.length; path = dirname(path)) {
-      // Removing it would break the mount of another node.
+      // Removing the folder would break another node's mount.
       if (await isMounted(path)) break;
       const isKept = await rmdir(path).catch(() => true);
       if (isKept === true) break;

@@ -5,7 +5,7 @@ import { routeCommands } from './network.ts';
 
 const CHECK_MS = 1000;
 
-/** Keeps the host routes to pods and Services on a node that is up. Returns a function that stops it. */
+/** Keeps the host routes to pods and Services pointing at a running node. Returns a function that stops this. */
 export function keepHostRoutes(
   { clock, log }: { readonly clock: Clock; readonly log: Logger },
   readPlan: () => Promise<LabPlan | undefined>,

@@ -125,7 +125,7 @@ export function hostRules(plan: LabPlan): string {
     '  }',
     '  chain inbound {',
     '    ct state established,related return',
-    // The administrator has forwarded a port.
+    // Allow connections to ports that the administrator has forwarded.
     '    ct status dnat return',
     ...LOCAL_INTERFACES.map((name) => `    iifname "${name}" return`),
     '    drop',
@@ -150,12 +150,14 @@ export function hostRules(plan: LabPlan): string {
   return [...rules('ip', plan.memberCidr), ...six].join('\n');
 }
 
-/** A rule that tells a kernel without nftables from one that rejects `hostRules` for another reason. */
+/** A test rule that distinguishes a kernel without nftables from one that rejects `hostRules` for another reason. */
 export const NFT_TRIAL =
   'add table ip kubelab; add chain ip kubelab out { type nat hook postrouting priority 100; }; ' +
   'add rule ip kubelab out ct status dnat masquerade';
 
-/** The firewall and the masquerading of `hostRules` for iptables: a script for the lab's own chain, and rules for built-in ones. */
+/**
+ * The iptables equivalent of the firewall and masquerading in `hostRules`: a script for the lab's own chain, and rules for built-in chains.
+ */
 export function iptablesHostRules(plan: LabPlan) {
   const { table, uplink } = networkNames(plan);
   // A chain's name has at most 28 characters.

@@ -9,7 +9,7 @@ import { kubelabCommand } from '../../self.ts';
 import type { DriverLab } from '../driver.ts';
 import { nodeNamespace } from './network.ts';
 
-/** This file exists on a node once it sees only the machine's program folders. `own-files.sh` creates it. */
+/** `own-files.sh` creates this file on a node once the node's view of the host is limited to the program folders. */
 export const ALLOWLIST_MARK = '/run/kubelab/allowlist';
 
 const INIT = fileURLToPath(new URL('init.sh', import.meta.url));
@@ -36,7 +36,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const cgroup = nodeCgroup(lab, node);
   const paths = { config: folder.config(node.name), data: folder.data(node.name) };
   const entry = kubelabCommand([...memberCommand(plan, node, paths), `--cgroup-parent=/${cgroup}`]);
-  // Nodes with a part of the control plane need the files of the members that run there.
+  // Control-plane nodes need the files of the members that run on them.
   const hidden = controlPlaneNodes(plan).has(node.name) ? '' : folder.path;
   const start = nodeEntry({
     name: node.name,
@@ -60,7 +60,9 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   };
 }
 
-/** What a node needs to run kubelab: Node, and either the `node_modules` that kubelab is installed in or the code of the checkout. */
+/**
+ * The paths that a node needs to run kubelab: Node.js, and either the `node_modules` that kubelab is installed in or the checkout's code.
+ */
 function ownCode(init: string): string[] {
   const root = resolve(init, '../../../../../..');
   const installedIn = /^.*?\/node_modules(?=\/)/.exec(root) ?? [];

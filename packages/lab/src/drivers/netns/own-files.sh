@@ -39,7 +39,7 @@ elif [ -n "$in_user_namespace" ]; then
   lower_root=base lower_etc=base-etc
 fi
 
-overlay() { # folder of the machine, folder for what is written, place
+overlay() { # host folder (lower layer), folder for changes (upper layer), mount point
   if [ ! -d "kept/$2" ]; then
     mkdir -p "kept/$2" && chmod --reference="$1/" "kept/$2" && chown --reference="$1/" "kept/$2" || return
   fi
@@ -63,7 +63,7 @@ else
   must overlay $lower_root files/root root
 fi
 must overlay $lower_etc etc root/etc
-# Manifests of static pods are also written while the node is down.
+# Static pod manifests may be written while the node is down, so they must stay on disk.
 [ -z "$in_memory" ] || { must mkdir -p root/etc/kubernetes; must mount --bind ../etc/kubernetes root/etc/kubernetes; }
 
 while read -r type escaped; do
@@ -98,7 +98,7 @@ done <<END
 $KUBELAB_MOUNTS
 END
 
-# The lab's folder has the keys of all members, which a pod could read through a hostPath. A node only has its own part of the folder.
+# The lab's folder has the keys of all members, which a pod could read through a hostPath. So a node only sees its own part of the folder.
 if [ -n "$hidden" ]; then
   must mkdir -p "root$lab"
   must mount -t tmpfs -o mode=700,size=1m tmpfs "root$lab"

@@ -29,7 +29,7 @@ mkdir layer upper work merged
 works mount -t overlay -o lowerdir=layer,upperdir=upper,workdir=work overlay merged && works mkdir merged/written ||
   echo "lacks overlay kubelab's folder is on a file system of type $(stat -f -c %T .), which does not support overlay mounts"
 
-# Ordinary machines can run containers, so this slow check is only for the others.
+# Ordinary machines can run containers, so this slow check only runs on restricted ones.
 [ -w /sys/fs/cgroup/cgroup.procs ] || [ -w /sys/fs/cgroup/devices ] || [ ! -f /sys/fs/cgroup/cgroup.procs ] || rootless=true
 [ ! -e /proc/self/uid_map ] || grep -q 4294967295 /proc/self/uid_map || rootless=true
 [ -n "${rootless:-}" ] || exit 0

@@ -131,7 +131,7 @@ function readGaps(output: string): Gap[] {
   );
 }
 
-/** A script's own message follows that of the tool which failed. */
+/** A script prints its own error message after the message of the tool that failed. */
 function lastLines({ stderr, message, isTimeout }: CommandError): string {
   if (isTimeout) return `timed out after ${TRIAL_MS / 1000} seconds`;
   const lines = stderr.split('\n').filter((line) => /^(?!warning:)\S/.test(line));

@@ -86,7 +86,7 @@ test('recreates a pod whose containers differ from the save, as if it had just b
   }
 });
 
-test('lets a pod that this reset has created finish, and a terminating pod be deleted', () => {
+test('ignores it when a pod that this reset created has finished, or was terminating and is now deleted', () => {
   const created = new Set([POD]);
   assert.deepEqual(
     keysOf(compare({ [POD]: pod }, { [POD]: { ...pod, status: { phase: 'Succeeded' } } }, { created })),

@@ -48,7 +48,7 @@ export interface Differences {
   readonly writes: readonly (readonly Change[])[];
   /** The keys of pods that have to be terminated. */
   readonly ending: readonly string[];
-  /** The pods to create after those have terminated. */
+  /** The pods to create after the pods in `ending` have terminated. */
   readonly starting: readonly Change[];
 }
 
@@ -96,8 +96,8 @@ export function keysOf({ writes, ending, starting }: Differences): string[] {
 const HAS_DERIVED_STATUS = /^\/registry\/(?!minions\/)([^./]+|[^/]+\.k8s\.io)\//;
 
 /**
- * Whether a reset would discard anything that is worth an undo. Statuses and renewed Leases change by themselves right after a reset, and
- * must not make a second reset replace the undo of the first.
+ * Whether a reset would discard anything worth saving for an undo. Statuses and Leases change by themselves right after a reset. They are
+ * ignored, so that a second reset does not overwrite the undo save of the first.
  */
 export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<string>): boolean {
   const found = differences({ saved, live, nodes, restart: new Set(), created: new Set() });
@@ -115,7 +115,9 @@ export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<stri
   });
 }
 
-/** The API marks an object with finalizers before it is removed, and operators only stop working on it when they see that mark. */
+/**
+ * The API sets a deletion timestamp on an object with finalizers before removing it. Operators only stop working on it when they see that.
+ */
 export function deletionMark(key: string, stored: Stored, deletionTimestamp: string): Change[] {
   const object = objectOf(stored);
   if (object === undefined || (object.metadata.finalizers ?? []).length === 0) return [];

@@ -20,7 +20,7 @@ export const SLICES = '/registry/endpointslices/';
 export const LEASES = '/registry/leases/';
 export const NODE_LEASES = `${LEASES}kube-node-lease/`;
 
-/** Objects by which running members show that they are alive. Restoring an older version would make the members look dead. */
+/** Heartbeat objects of running members. Restoring an older version would make the members look dead. */
 const MEMBER_HEARTBEATS = new RegExp(
   [
     '^/registry/masterleases/',
@@ -51,7 +51,7 @@ function parse(value: string): KubeObject | undefined {
   return typeof object?.metadata?.name === 'string' ? object : undefined;
 }
 
-/** Undefined also for a value that another program has written without a spec. */
+/** Also undefined for a value that another program has written without a spec. */
 export function podOf(stored: Stored | undefined): Pod | undefined {
   const pod = objectOf<Pod>(stored);
   return Array.isArray(pod?.spec?.containers) ? pod : undefined;

@@ -186,7 +186,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     const selectors = this.#selectors;
     return {
       node,
-      // Without the selectors no device can be chosen yet.
+      // No device can be chosen until the CEL selectors have loaded.
       pools: selectors === undefined ? [] : this.#poolsFor(node),
       inUse: (this.#inUse ??= this.#findInUse()),
       deviceClass: (name) => this.#classes.get(name),

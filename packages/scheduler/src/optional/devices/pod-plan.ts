@@ -30,7 +30,7 @@ export interface PlanInput {
 
 /** Evaluates nodes for one pod. Valid until a claim or device changes. */
 export class PodPlan implements DevicePlan {
-  /** Allocated claims that some node could not use. */
+  /** Already allocated claims that made at least one node unsuitable. */
   readonly refused = new Set<AnyClaim>();
   readonly #input: PlanInput;
   readonly #open: readonly AnyClaim[];

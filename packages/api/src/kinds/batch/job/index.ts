@@ -60,7 +60,7 @@ function defaultJob(job: Job): void {
   spec.suspend ??= false;
   spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? 'TerminatingOrFailed' : 'Failed';
   spec.manualSelector ??= false;
-  // The job shares the template's labels, so that it also gets those that are generated for it.
+  // The job and its template share one labels object, so the job also gets the labels generated for the template.
   const labels = spec.template?.metadata?.labels;
   if (labels !== undefined && Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = labels;

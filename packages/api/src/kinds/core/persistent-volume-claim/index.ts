@@ -54,7 +54,7 @@ export function defaultPersistentVolumeClaim(
 
 const DATA_SOURCES = new Set(['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']);
 
-/** Outside of templates, a `dataSource` of a kind that only `dataSourceRef` supports is dropped without an error. */
+/** Silently drops a `dataSource` whose kind only `dataSourceRef` supports. This does not apply to claim templates. */
 function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
   const { dataSource, dataSourceRef } = claim.spec ?? {};
   const isAlone = dataSource !== undefined && dataSourceRef === undefined;

@@ -48,6 +48,6 @@ function renamed(event: KubeObject, names: ReadonlyMap<string, string>, apiVersi
     names.get(name) ?? name,
     value,
   ]);
-  // Only the names have changed; the values are those of an event.
+  // Only the field names have changed, so the result is still an event.
   return { ...Object.fromEntries(fields), apiVersion } as unknown as KubeObject;
 }

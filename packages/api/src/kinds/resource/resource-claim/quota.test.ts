@@ -21,7 +21,7 @@ test('a claim is charged for the maximum number of devices that it can get from 
   });
 });
 
-test("a claim counts for its class's extended resource, except for what its pod was already charged", () => {
+test("a claim is charged for its class's extended resource, minus what its pod was already charged", () => {
   const meta = (name: string) => ({
     name,
     uid: name,

@@ -52,7 +52,7 @@ function deviceCounts({ spec }: Claim): Map<string, number> {
   return totals;
 }
 
-/** The pod whose extended resources the claim stands for. Each pod has only one such claim, so that more claims cannot bypass a quota. */
+/** Returns the pod whose extended resources this claim covers. Only one claim per pod qualifies, so extra claims cannot bypass a quota. */
 function requestingPod(claim: Claim, related: RelatedObjects) {
   const owner = extendedClaimOwner(claim);
   const pod = owner && related.pod(owner.name);

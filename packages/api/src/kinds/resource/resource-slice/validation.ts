@@ -252,7 +252,7 @@ function* validateValues(values: readonly Quantity[], path: string, { total, sta
       if (compareQuantities(value, total) > 0)
         yield invalid(at, value, `option is larger than capacity value: ${total}`);
     },
-    // Two values that are the same whole number after rounding up count as one.
+    // Values that round up to the same integer count as duplicates.
     key: (value) => String((parseQuantity(value).nanos + NANOS - 1n) / NANOS),
   });
   if (!values.some((value) => compareQuantities(value, standard) === 0))

@@ -47,7 +47,7 @@ export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors
   yield* validateAppArmor(context.appArmorProfile, `${path}.appArmorProfile`);
 }
 
-/** If the pod shares the namespace with the host, its kernel settings would change the host's. */
+/** Returns the pod field that makes this sysctl's kernel namespace shared with the host. Setting the sysctl would then affect the host. */
 function sharedWithHost(sysctl: string, spec: PodSpec): 'hostNetwork' | 'hostIPC' | undefined {
   const name = (sysctl ?? '').replaceAll('/', '.');
   if (spec.hostNetwork === true && name.startsWith('net.')) return 'hostNetwork';

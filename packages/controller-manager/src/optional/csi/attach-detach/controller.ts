@@ -89,7 +89,7 @@ export function attachDetachController({ client, informers, events, clock }: Con
       ...plan.remove.map((attachment) => deleteSeen(client, VolumeAttachment, attachment)),
     ]);
     if (plan.blocked.length > 0) return { requeueAfterMs: RETRY_MS };
-    // The cache of claims may be older than that of pods.
+    // The claim cache may lag behind the pod cache, so retry if a pod's volumes are not all known yet.
     if (onNode.some((pod) => volumesOf(pod).length < claimNamesOf(pod).length))
       return { requeueAfterMs: RETRY_MS };
     // The volumes of an unreachable node are detached after a timeout.

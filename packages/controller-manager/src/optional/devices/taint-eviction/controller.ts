@@ -98,7 +98,7 @@ export function deviceTaintEvictionController(
       .filter(({ status }) => status?.reservedFor?.some((consumer) => consumer.uid === uid) === true);
   }
 
-  /** A driver that replaces its slices adds newer ones before it deletes the older ones. */
+  /** Uses the pool's newest generation, because a driver adds new slices before it deletes the old ones. */
   function taintsOf(place: AllocatedDevice) {
     const ofPool = slices
       .list()

@@ -59,7 +59,7 @@ const PATTERNS = [
   ...assignments(WORDS, 'i'),
   ...assignments(VARIABLES, ''),
 ];
-/** Most texts have none of these, which is much quicker to find out than trying each pattern. */
+/** Most texts contain none of these words, and checking that is much faster than trying each pattern. */
 const HINT = /pass|token|secret|credential|auth|key|pwd|eyJ|@|bearer|mysql|mariadb|redis|curl/i;
 
 export function credentialSpans(bytes: string): Span[] {

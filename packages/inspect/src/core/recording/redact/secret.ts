@@ -17,7 +17,7 @@ const METADATA = new Set([
   'ownerReferences',
 ]);
 const MANAGED_FIELDS = new Set(['manager', 'operation', 'apiVersion', 'time', 'subresource']);
-/** The labels and annotations whose values are kept. Operators store copies of the whole Secret in other ones. */
+/** The labels and annotations whose values are kept. Others are dropped, because operators may store a copy of the whole Secret in them. */
 const HARMLESS = new Set([
   ...['name', 'instance', 'component', 'part-of', 'managed-by', 'version'].map(
     (key) => `app.kubernetes.io/${key}`,
@@ -28,7 +28,7 @@ const HARMLESS = new Set([
   'meta.helm.sh/release-namespace',
 ]);
 
-/** A reference to a Secret has the same `kind`, and so may a custom resource. */
+/** A reference to a Secret has the same `kind`, and a custom resource may have it too. */
 export function isSecret(value: object): boolean {
   const isCustom = String(fieldOf(value, 'apiVersion')).includes('/');
   const fields = isCustom ? ['data', 'stringData'] : ['data', 'stringData', 'metadata'];

@@ -98,7 +98,7 @@ export class CpuAssignments {
     this.#byPod.set(podUid, ofPod.set(container, union(first, rest)));
   }
 
-  /** Returns whether the pod had any. */
+  /** Returns whether the pod had any exclusive CPUs. */
   release(podUid: string): boolean {
     return this.#byPod.delete(podUid);
   }

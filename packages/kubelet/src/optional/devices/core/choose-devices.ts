@@ -29,7 +29,7 @@ export interface DeviceChoice {
   readonly reusable: ReadonlySet<string>;
 }
 
-/** Throws when there are not enough. */
+/** Throws if there are not enough devices. */
 export function chooseDevices(resource: string, { count, healthy, taken, reusable }: DeviceChoice): string[] {
   const reused = [...reusable].filter((id) => healthy.has(id)).slice(0, count);
   const free = freeDevices({ healthy, taken, reusable });

@@ -26,7 +26,7 @@ export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
   const hosts = Object.entries(IndexConfigs ?? {}).flatMap(([host, { Secure }]) =>
     Secure === false && !OF_DESKTOP.test(host) ? [host] : [],
   );
-  // Every engine has its own loopback in this list.
+  // Every engine includes its own loopback network in this list.
   const networks = (InsecureRegistryCIDRs ?? []).filter((cidr) => !/^(127\.|::1\/)/.test(cidr));
   return {
     mirrors: Mirrors ?? [],

@@ -79,7 +79,7 @@ export interface EngineInfo {
   readonly SystemTime?: string;
   readonly HttpProxy?: string;
   readonly HttpsProxy?: string;
-  /** Only podman's own command has this field. */
+  /** Only the podman CLI returns this field. */
   readonly host?: { readonly buildahVersion?: string };
 }
 
@@ -121,7 +121,7 @@ export function readEngine(answers: EngineAnswers, host: Host): Engine {
   if (client === undefined) return absent(answers, host);
   const server = parse<EngineVersion>(answers.version).Server;
   const info = parse<EngineInfo>(answers.info);
-  // podman's own command can be installed as a script or a link named docker. Its flags and output differ from Docker's.
+  // The podman CLI can be installed as a script or a link named docker. Its flags and output differ from Docker's.
   if (/^podman/im.test(client) || info.host?.buildahVersion !== undefined) {
     const why = 'the "docker" command is podman, but kubelab needs the Docker CLI to use that engine';
     return { state: 'podman', why, mend: host.platform === 'linux' ? USE_PODMAN : USE_DOCKER };

@@ -82,7 +82,7 @@ export class ContainerLab implements RunningLab {
     if (container === undefined) throw new Error(`no member "${member}" in this lab`);
     if (container.isShared === true) refuseAlone(member);
     const { id, kind, state } = container;
-    // A disconnected container has no network, so the name is taken from the others.
+    // A disconnected container has no network, so the network's name is taken from the other containers.
     const network = [container, ...containers].flatMap(({ networks }) => networks)[0] ?? '';
     await logged(async () => {
       if (operation === 'cut') await cutContainer(id, { kind }, network);

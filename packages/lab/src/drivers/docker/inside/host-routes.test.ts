@@ -10,7 +10,7 @@ const member = (name: string, last: number, state = 'running') => ({
 });
 
 suite('host routes to a lab of containers', () => {
-  test('keep their node while it runs, and then fail over to another one', () => {
+  test('use the same node while it is running, and then fail over to another one', () => {
     const nodes = [member('lb-1', 2), member('node-2', 4), member('node-1', 3)];
     assert.equal(chooseNode(nodes, '')?.member, 'node-1');
     assert.equal(chooseNode(nodes, '172.18.0.4')?.member, 'node-2');
@@ -19,7 +19,7 @@ suite('host routes to a lab of containers', () => {
     assert.equal(chooseNode([member('lb-1', 2)], '172.18.0.3'), undefined);
   });
 
-  test('labs in different networks have different metrics', () => {
+  test('labs in different networks have different route metrics', () => {
     assert.equal(
       routeScript(['10.244.0.0/16', '10.96.0.0/16'], member('node-1', 3)),
       [

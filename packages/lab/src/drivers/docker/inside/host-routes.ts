@@ -2,7 +2,10 @@ import { errorMessage, type Logger } from '@kubelab/component-base';
 import { docker } from '../engine.ts';
 import { type Container, kindOf } from './list.ts';
 
-/** The metric is high so that the host's other routes take precedence. Routes of `netns` labs start at the same base and also win. */
+/**
+ * The metric is high so that the host's other routes take precedence. Routes of `netns` labs
+ * start at the same base, and take precedence too.
+ */
 const ROUTE_METRIC = 10_000;
 
 type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> & { readonly state: string };

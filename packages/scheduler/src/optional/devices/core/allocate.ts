@@ -143,7 +143,7 @@ class Search {
     const options = open.requests[requestIndex];
     if (options === undefined) {
       const outcome = this.#nextRequest(claimIndex + 1, 0);
-      // An earlier claim has no influence on the number of devices in this one.
+      // Backtracking into an earlier claim cannot change how many devices this claim needs.
       return outcome === 'too-many' ? 'none' : outcome;
     }
     let result: Outcome = 'too-many';
@@ -157,7 +157,7 @@ class Search {
     return result;
   }
 
-  /** Tries all combinations, but not the same devices in another order. */
+  /** Tries every combination of devices once, ignoring their order. */
   #some(open: OpenClaim, option: Option, goOn: () => Outcome, taken = 0, firstIndex = 0): Outcome {
     if (taken === option.count) return goOn();
     if (open.chosen.length + option.count - taken > DEVICES_PER_CLAIM_MAX) return 'too-many';

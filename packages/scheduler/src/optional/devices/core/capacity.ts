@@ -17,8 +17,8 @@ const wholeOf = (value: Quantity): bigint => {
 };
 
 /**
- * The capacity that a request takes: the requested amounts, rounded up to what the device allows. Undefined if the device does not have it
- * at all, or does not allow that much.
+ * The capacity that a request takes: the requested amounts, rounded up to what the device allows. Undefined if the device lacks a requested
+ * capacity, or does not allow that much.
  */
 export function capacityTaken(device: AnyDevice, requests: Capacity = {}): Capacity | undefined {
   const capacity = device.capacity ?? {};
