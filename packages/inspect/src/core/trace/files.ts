@@ -29,6 +29,7 @@ export const STEP_FILES = {
 
 /** Keyed by controller name. */
 const CONTROLLERS: Readonly<Record<string, string>> = {
+  'addon-edit-reporter': 'optional/kind-addons/part',
   'attachdetach-controller': 'optional/csi/attach-detach/controller',
   'bootstrap-signer-controller': 'bootstrap-tokens/signer',
   'certificatesigningrequest-approving-controller': 'certificates/approving',
