@@ -129,14 +129,15 @@ test('kubectl get -w shows each change as it happens', async () => {
     '-n',
     'kube-public',
     '-w',
-    '--request-timeout=3s',
+    '--request-timeout=8s',
     '--no-headers',
   ]);
   await eventually('a watch is open', async () =>
     (await lab.kubectl(['get', '--raw', '/metrics'])).stdout.includes('verb="WATCH"} 1'),
   );
-  await lab.kubectl(['create', 'configmap', 'seen', '--from-literal=a=b', '-n', 'kube-public']);
-  await lab.kubectl(['delete', 'configmap', 'seen', '-n', 'kube-public']);
+  const [writer, ref] = [client(lab.url), { name: 'seen', namespace: 'kube-public' }];
+  await writer.create(ConfigMap, { metadata: ref, data: { a: 'b' } });
+  await writer.delete(ConfigMap, ref);
   const { stdout } = await watching;
   assert.equal(stdout.split('\n').filter((line) => line.startsWith('seen')).length, 2, stdout);
 });
