@@ -12,6 +12,12 @@ export const etcdFlags = {
     type: 'string',
     description: 'separate folder for the write-ahead log; default <data-dir>/member/wal',
   },
+  'unsafe-no-fsync': {
+    type: 'boolean',
+    default: false,
+    description:
+      'acknowledge writes without syncing the log; a crash of the machine can then lose or damage the data',
+  },
   'snapshot-count': {
     type: 'number',
     default: 5000,

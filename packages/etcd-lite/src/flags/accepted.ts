@@ -6,7 +6,6 @@ import type { FlagSpec, FlagSpecs, FlagType } from '@kubelab/component-base';
  */
 const REASONS = {
   bbolt: 'the running store uses no bbolt file',
-  fsync: 'acknowledged writes are always synced to disk',
   gateway: 'the gateway needs no certificate: it calls the services directly',
   gates: 'there are no feature gates',
   downgrade: 'members of different versions are not supported',
@@ -40,7 +39,6 @@ const ROWS: readonly Row[] = [
   ['experimental-stop-grpc-service-on-defrag', 'boolean', 'bbolt'],
   ['experimental-memory-mlock', 'boolean', 'bbolt'],
   ['memory-mlock', 'boolean', 'bbolt'],
-  ['unsafe-no-fsync', 'boolean', 'fsync'],
   ['initial-election-tick-advance', 'boolean', 'election'],
   ['feature-gates', 'string', 'gates'],
   ['experimental-enable-lease-checkpoint', 'boolean', 'always'],

@@ -13,6 +13,7 @@ const GRPC_OVERHEAD_BYTES = 512 * 1024;
 export function memberOptionsOf(flags: EtcdFlags) {
   return {
     walDir: flags['wal-dir'],
+    skipsWalSync: flags['unsafe-no-fsync'],
     clientUrls: flags['advertise-client-urls'],
     peerUrls: flags['initial-advertise-peer-urls'],
     heartbeatMs: flags['heartbeat-interval'],

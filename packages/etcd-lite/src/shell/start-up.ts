@@ -36,6 +36,8 @@ export interface StartUpOptions {
   readonly dataDir: string;
   /** The log's folder, if it has one of its own. */
   readonly walDir?: string | undefined;
+  /** Acknowledge writes before they are durable. */
+  readonly skipsWalSync?: boolean | undefined;
   readonly cluster: InitialCluster;
   readonly random: Random;
   readonly clock: Clock;
@@ -106,6 +108,7 @@ export async function startUp(options: StartUpOptions): Promise<Started> {
     disk,
     folder: walFolder,
     identity,
+    skipsSync: options.skipsWalSync,
     after: restored?.metadata.index ?? 0,
     pauseWhileFull: () => clock.sleep(FULL_DISK_PAUSE_MS),
     ...(walSegmentBytes !== undefined && { segmentBytes: walSegmentBytes }),

@@ -234,3 +234,18 @@ describe('the write-ahead log', () => {
     assert.throws(() => wal.append({ entries: [entry(3)] }, true), { message: 'EIO' });
   });
 });
+
+test('a log that skips syncs still writes its records', async () => {
+  const disk = new MemoryDisk();
+  const { wal } = await Wal.open({
+    disk,
+    folder: '/wal',
+    identity,
+    segmentBytes: SEGMENT_BYTES,
+    skipsSync: true,
+  });
+  disk.syncError = new Error('synced');
+  await wal.append({ entries: [entry(1)] }, true);
+  await wal.close();
+  assert.deepEqual(await indexes(disk.clone()), [1]);
+});

@@ -15,6 +15,8 @@ export interface WalOptions {
   readonly folder: string;
   readonly identity: NonNullable<WalRecord['identity']>;
   readonly segmentBytes?: number;
+  /** Records are written but not synced, so WAL-1 and WAL-3 only hold as long as the machine does not crash. */
+  readonly skipsSync?: boolean | undefined;
   /** The log entry of the newest checkpoint. Earlier entries are not needed. */
   readonly after?: number;
   /**
@@ -179,6 +181,7 @@ export class Wal {
   }
 
   #writeAt(at: number, bytes: Uint8Array, mayBlock: boolean): Promise<void> | undefined {
+    if (this.#options.skipsSync === true) return this.#file.write(at, bytes);
     return this.#file.writeSynced(at, bytes, mayBlock);
   }
 
