@@ -2,6 +2,7 @@
  * All flags of the kubelet. A search for a flag's name finds this file and the part that uses it. The flags for capacity, reservations and
  * eviction thresholds are read in `node/node-facts.ts`.
  */
+import { quantityValue } from '@kubelab/api/quantity';
 import type { Flags, FlagSpec } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
@@ -30,6 +31,12 @@ export const kubeletFlags = {
     type: 'list',
     default: [],
     description: 'taints with which the Node is created, as key=value:effect',
+  },
+  'cloud-provider': {
+    type: 'string',
+    check: ([name]) =>
+      name === '' || name === 'external' ? undefined : 'the only cloud provider is "external"',
+    description: 'external: the Node stays tainted until a cloud controller manager initializes it',
   },
   'node-labels': { type: 'list', default: [], description: 'labels of the Node, as name=value' },
   'node-capacity': {
@@ -171,6 +178,19 @@ export const kubeletFlags = {
     field: 'podLogsDir',
     description: 'the folder for the log files of containers',
   },
+  'container-log-max-size': {
+    type: 'string',
+    field: 'containerLogMaxSize',
+    check: ([size = '']) => ((quantityValue(size) ?? 0) > 0 ? undefined : 'expected a size such as 10Mi'),
+    description: 'the size at which the log of a container is rotated; by default 10Mi',
+  },
+  'container-log-max-files': {
+    type: 'number',
+    field: 'containerLogMaxFiles',
+    check: ([count]) =>
+      Number.isInteger(Number(count)) && Number(count) > 1 ? undefined : 'expected an integer greater than 1',
+    description: 'the maximum number of log files of a container; by default 5, and 3 in a Docker engine',
+  },
   'removed-pod-logs-max': {
     type: 'string',
     default: '100Mi',
@@ -244,6 +264,10 @@ export const kubeletFlags = {
     default: '/etc/resolv.conf',
     field: 'resolvConf',
     description: 'the resolv.conf on which the DNS settings of pods are based; empty for none',
+  },
+  'dns-search': {
+    type: 'list',
+    description: 'search domains for pods that replace those of --resolv-conf; "." for none',
   },
 
   // Static pods

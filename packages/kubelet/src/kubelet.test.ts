@@ -71,6 +71,21 @@ test('without its CNI plugin a node is NotReady, and starts only pods on the hos
   await isPhase(started, 'web', 'Running');
 });
 
+test('a Node waits for an external cloud provider, and keeps the addresses that it sets', async () => {
+  const { client } = await start({ flags: { 'cloud-provider': 'external' } });
+  const node = await eventually('the Node', () => client.find(Node, NODE_NAME));
+  assert.deepEqual(node.spec.taints, [
+    { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' },
+  ]);
+  assert.equal(node.metadata.annotations?.['alpha.kubernetes.io/provided-node-ip'], '192.0.2.1');
+  const addresses = [{ type: 'InternalIP', address: '192.0.2.9' }];
+  // The kubelet answers a new extended resource with a status of its own.
+  const status = { addresses, capacity: { 'a.test/b': '1' } };
+  await client.patch(Node, { name: NODE_NAME }, { status }, { subresource: 'status', type: 'merge' });
+  await eventually('a new status', () => client.find(Node, NODE_NAME)?.status?.allocatable?.['a.test/b']);
+  assert.deepEqual(client.find(Node, NODE_NAME)?.status?.addresses, addresses);
+});
+
 test('a manually created Node is adopted, even if it replaces a deleted one', async () => {
   const { client } = await start({ registerNode: false });
   const status = () => getCondition(client.find(Node, NODE_NAME)?.status?.conditions, 'Ready')?.status;

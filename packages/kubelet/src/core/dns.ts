@@ -5,15 +5,20 @@ import type { PodObject } from './types.ts';
 const SEARCHES_MAX = 32;
 const SERVERS_MAX = 3;
 
+export interface NodeDns extends DnsConfig {
+  /** True if it differs from the node's file, which pods therefore cannot use. */
+  readonly isChanged?: boolean;
+}
+
 export interface DnsInput {
   readonly pod: PodObject;
   readonly clusterDns: readonly string[];
   readonly clusterDomain: string;
   /** The node's resolv.conf. Pods get its search domains after those of the cluster. */
-  readonly nodeDns?: DnsConfig | undefined;
+  readonly nodeDns?: NodeDns | undefined;
 }
 
-const NOTHING: DnsConfig = { servers: [], searches: [], options: [] };
+const NOTHING: NodeDns = { servers: [], searches: [], options: [] };
 
 /** If there are several `search` lines, the last one wins. */
 export function parseResolvConf(text: string): DnsConfig {
@@ -48,7 +53,8 @@ export function podDns({
     !hostNetwork &&
     nodeDns.servers.length > 0 &&
     nodeDns.servers.every((server) => /^(127\.|::1$)/.test(server));
-  let base = nodeDns;
+  const { isChanged = false, ...ofNode } = nodeDns;
+  let base: DnsConfig = ofNode;
   if (dnsPolicy === 'None') base = NOTHING;
   else if (isClusterFirst && clusterDns.length > 0) {
     const searches = unique([
@@ -56,8 +62,8 @@ export function podDns({
       ...nodeDns.searches,
     ]);
     base = { servers: clusterDns, searches, options: ['ndots:5'] };
-  } else if (isOutOfReach && clusterDns.length > 0) base = { ...nodeDns, servers: clusterDns };
-  else if (dnsConfig === undefined) return undefined;
+  } else if (isOutOfReach && clusterDns.length > 0) base = { ...ofNode, servers: clusterDns };
+  else if (dnsConfig === undefined && !isChanged) return undefined;
   if (dnsConfig === undefined) return base;
   const options = (dnsConfig.options ?? []).map(({ name = '', value }) =>
     value === undefined ? name : `${name}:${value}`,

@@ -10,14 +10,14 @@ import { repeat } from '../loops.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
-import { rotate } from './rotate.ts';
+import { type LogLimitFlags, logLimits, rotate } from './rotate.ts';
 
 export interface LogFilesOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
-  readonly flags: Pick<KubeletFlags, 'pod-logs-dir'>;
+  readonly flags: Pick<KubeletFlags, 'pod-logs-dir'> & LogLimitFlags;
   readonly workers: Pick<PodWorkers, 'knowsAllPods' | 'pods' | 'containers'>;
 }
 
-/** Upstream's containerLogMaxSize and containerLogMaxFiles. */
+/** Upstream's defaults for containerLogMaxSize and containerLogMaxFiles. */
 const LIMITS = { fileBytesMax: 10 * 1024 * 1024, filesMax: 5 };
 const SYNC_MS = 5_000;
 const FILE_NAME_BYTES_MAX = 255;
@@ -35,7 +35,7 @@ export class LogFiles {
   readonly #copies = new Map<string, LogCopy>();
 
   constructor(options: LogFilesOptions, limits = LIMITS) {
-    this.#options = { ...options, ...limits };
+    this.#options = { ...options, ...limits, ...logLimits(options.flags) };
     this.#podDir = options.flags['pod-logs-dir'];
   }
 

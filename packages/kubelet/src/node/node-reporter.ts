@@ -43,10 +43,16 @@ const PLUGIN_POLL_MS = 1_000;
 const RETRY_MS_MIN = 200;
 const RETRY_MS_MAX = 7_000;
 
+/** An external cloud provider removes this taint when it has initialized the Node. */
+const UNINITIALIZED = 'node.cloudprovider.kubernetes.io/uninitialized=true:NoSchedule';
+/** Tells that provider which of the machine's addresses the kubelet uses. */
+const PROVIDED_IP = 'alpha.kubernetes.io/provided-node-ip';
+
 /** Registers the node and updates its status: immediately after a change, otherwise rarely. */
 export class NodeReporter {
   readonly #context: KubeletContext;
   readonly #taints: readonly Taint[];
+  readonly #hasCloudProvider: boolean;
   readonly #additions: (() => Addition | Promise<Addition>)[] = [];
   #state: NodeState = { runtimeVersion: undefined, pressures: new Set(), isShuttingDown: false };
   #node: NodeObject | undefined;
@@ -56,7 +62,11 @@ export class NodeReporter {
 
   constructor(context: KubeletContext) {
     this.#context = context;
-    this.#taints = parseTaints(context.flags['register-with-taints']);
+    this.#hasCloudProvider = context.flags['cloud-provider'] === 'external';
+    this.#taints = parseTaints([
+      ...context.flags['register-with-taints'],
+      ...(this.#hasCloudProvider ? [UNINITIALIZED] : []),
+    ]);
   }
 
   get state(): NodeState {
@@ -160,10 +170,11 @@ export class NodeReporter {
       flags['node-labels'].map((pair) => pair.split('=', 2) as [string, string]),
     );
     const wanted = { ...nodeLabels(nodeName, facts.system.os, facts.system.arch), ...labels };
+    const provided = this.#hasCloudProvider ? { [PROVIDED_IP]: facts.hostIps.join(',') } : undefined;
     const metadata = {
       name: nodeName,
       labels: wanted,
-      annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' },
+      annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true', ...provided },
     };
     if (!flags['register-node']) return client.get(Node, { name: nodeName });
     // If the node was given a pod CIDR before the API was available, it keeps that CIDR.
@@ -183,16 +194,19 @@ export class NodeReporter {
     }
     const node = await client.get(Node, { name: nodeName });
     const hasLabels = Object.entries(wanted).every(([name, value]) => node.metadata.labels?.[name] === value);
-    return hasLabels
-      ? node
-      : client.patch(Node, { name: nodeName }, { metadata: { labels: wanted } }, { type: 'merge' });
+    if (hasLabels && provided === undefined) return node;
+    const patch = { metadata: { labels: wanted, ...(provided && { annotations: provided }) } };
+    return client.patch(Node, { name: nodeName }, patch, { type: 'merge' });
   }
 
   async #reportOnce(): Promise<void> {
     const { client, clock, nodeName } = this.#context;
-    const status = await this.#status(this.#node);
+    const { addresses = [], ...status } = await this.#status(this.#node);
+    // Once the Node has addresses, only the cloud provider changes them.
+    const present = this.#node?.status?.addresses ?? [];
+    const keepsAddresses = this.#hasCloudProvider && present.length > 0;
     const isChanged = !semanticEqual(
-      withoutHeartbeats(status),
+      withoutHeartbeats({ ...status, addresses: keepsAddresses ? present : addresses }),
       withoutHeartbeats(kubeletFields(this.#node, this.#context.usesCniPlugin)),
     );
     if (!isChanged && clock.monotonic() - this.#writtenAtMs < HEARTBEAT_MS) return;
@@ -203,7 +217,7 @@ export class NodeReporter {
       {
         status: {
           ...status,
-          ...wholeAddresses(status.addresses),
+          ...(keepsAddresses ? {} : { addresses, ...wholeAddresses(addresses) }),
           allocatable: { ...withdrawn(this.#node), ...status.allocatable },
         },
       },

@@ -1,11 +1,11 @@
 import { statfs } from 'node:fs/promises';
 import { cpus, hostname, release, totalmem } from 'node:os';
 import { dirname } from 'node:path';
-import { parseResolvConf } from '../core/dns.ts';
+import { type NodeDns, parseResolvConf } from '../core/dns.ts';
 import type { SystemInfo } from '../core/node-status.ts';
 import { textOrEmpty } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
-import { ARCH, type DnsConfig } from '../runtime/types.ts';
+import { ARCH } from '../runtime/types.ts';
 import { lowestOomScore } from '../user-namespace.ts';
 
 /** What the kubelet learns from the machine when it starts. */
@@ -15,17 +15,19 @@ export interface Machine {
   /** The machine's resources, for values that the flags do not declare. */
   readonly capacity: Readonly<Record<string, string>>;
   /** The node's own resolv.conf. */
-  readonly nodeDns: DnsConfig | undefined;
+  readonly nodeDns: NodeDns | undefined;
   /** The lowest OOM score that the node may assign. */
   readonly oomScoreMin: number;
 }
 
 export async function readMachine(flags: KubeletFlags): Promise<Machine> {
+  const nodeDns = parseResolvConf(await textOrEmpty(flags['resolv-conf']));
+  const searches = flags['dns-search']?.filter((domain) => domain !== '.');
   return {
     nodeName: flags['hostname-override'] ?? hostname().toLowerCase(),
     system: await systemInfo(),
     capacity: await machineCapacity(flags['root-dir']),
-    nodeDns: parseResolvConf(await textOrEmpty(flags['resolv-conf'])),
+    nodeDns: searches === undefined ? nodeDns : { ...nodeDns, searches, isChanged: true },
     oomScoreMin: await lowestOomScore(),
   };
 }

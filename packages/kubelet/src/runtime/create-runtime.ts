@@ -1,6 +1,7 @@
 import type { Clock } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import type { KubeletFlags } from '../flags.ts';
+import { logLimits } from '../logs/rotate.ts';
 import type { Runtime } from './types.ts';
 
 export interface RuntimeChoice {
@@ -29,7 +30,7 @@ export async function createRuntime({ flags, nodeName, clock, podCidr }: Runtime
   }
   const { dockerRuntime } = await import('./docker/docker-runtime.ts');
   const families = () => splitList(podCidr() ?? '0.0.0.0/0').map(ipFamilyOf);
-  return dockerRuntime({ endpoint, nodeName, clock, families });
+  return dockerRuntime({ endpoint, nodeName, clock, families, logLimits: logLimits(flags) });
 }
 
 /** Recognizes CRI runtimes by the usual names of their sockets, because the socket may not exist yet. */

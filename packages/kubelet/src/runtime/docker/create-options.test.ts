@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { logLimits } from '../../logs/rotate.ts';
 import type { ContainerConfig, SeccompProfile } from '../types.ts';
 import { containerOptions } from './create-options.ts';
 
@@ -37,6 +38,16 @@ test('a seccomp profile is passed as text, and containers can access their volum
   assert.deepEqual(options({ type: 'runtime-default' }), ['no-new-privileges']);
   const own = options({ type: 'localhost', path: '/p.json' }, { profile: '{}', hasSelinux: true });
   assert.deepEqual(own, ['no-new-privileges', 'seccomp={}', 'label=disable']);
+});
+
+test("the kubelet's log limits replace the engine's", () => {
+  const limits = (flags = {}) =>
+    containerOptions('s', config({ type: 'unconfined' }), 'n', logLimits(flags)).HostConfig?.LogConfig;
+  assert.deepEqual(limits()?.Config, { 'max-size': '10m', 'max-file': '3' });
+  assert.deepEqual(limits({ 'container-log-max-size': '1Mi', 'container-log-max-files': 2 })?.Config, {
+    'max-size': '1048576',
+    'max-file': '2',
+  });
 });
 
 test('a CPU limit is a quota, which may be more than the machine has', () => {

@@ -2,6 +2,7 @@
 import { kernelHostname } from '../../core/hosts-file.ts';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
 import { containerName, LABEL, labelsOf, SANDBOX_CONTAINER } from '../../core/names.ts';
+import type { LogLimits } from '../../logs/rotate.ts';
 import { type ContainerConfig, CPU_PERIOD_US, type Mount, type PodSandboxConfig } from '../types.ts';
 
 /** The pause program sleeps nearly all the time and uses hardly any memory, so it should never be the first to be killed. */
@@ -44,7 +45,7 @@ export function sandboxOptions(
   };
 }
 
-export interface EngineSecurity {
+export interface EngineSettings extends Partial<LogLimits> {
   readonly profile?: string | undefined;
   readonly hasSelinux?: boolean | undefined;
 }
@@ -53,8 +54,8 @@ export function containerOptions(
   sandboxId: string,
   config: ContainerConfig,
   node: string,
-  /** The text of the container's seccomp profile, if it has its own, and whether the engine uses SELinux labels. */
-  { profile, hasSelinux = false }: EngineSecurity = {},
+  /** The text of the container's seccomp profile, if it has its own, whether the engine uses SELinux labels, and the limits of logs. */
+  settings: EngineSettings = {},
 ): ContainerCreateOptions {
   const { pod, security } = config;
   return {
@@ -75,14 +76,14 @@ export function containerOptions(
     Tty: config.tty,
     // Health checks of images are a feature of Docker and not part of the pod.
     Healthcheck: { Test: ['NONE'] },
-    HostConfig: hostConfig(sandboxId, config, { profile, hasSelinux }),
+    HostConfig: hostConfig(sandboxId, config, settings),
   };
 }
 
 function hostConfig(
   sandboxId: string,
   config: ContainerConfig,
-  { profile, hasSelinux }: EngineSecurity,
+  { profile, hasSelinux, fileBytesMax, filesMax = 3 }: EngineSettings,
 ): HostConfig {
   const { resources, security, namespaces } = config;
   const sandbox = `container:${sandboxId}`;
@@ -134,7 +135,10 @@ function hostConfig(
         : []),
       ...securityModules,
     ],
-    LogConfig: { Type: 'json-file', Config: { 'max-size': '10m', 'max-file': '3' } },
+    LogConfig: {
+      Type: 'json-file',
+      Config: { 'max-size': String(fileBytesMax ?? '10m'), 'max-file': String(filesMax) },
+    },
   };
 }
 

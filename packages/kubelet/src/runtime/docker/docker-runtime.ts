@@ -35,6 +35,7 @@ import {
   pullImage,
   removeImage,
 } from './images.ts';
+import type { LogLimits } from '../../logs/rotate.ts';
 import { lowestOomScore } from '../../user-namespace.ts';
 import { privilegedReplacement, unknownCapabilities, withPrivileges } from './privileged.ts';
 import { PodPorts, type SandboxPlace } from './port-forward.ts';
@@ -50,6 +51,7 @@ export interface DockerRuntimeOptions {
   readonly clock: Clock;
   /** The families of the cluster's pods, the primary one first. */
   readonly families?: (() => readonly IpFamily[]) | undefined;
+  readonly logLimits?: Partial<LogLimits>;
 }
 
 const HTTP_CONFLICT = 409;
@@ -92,7 +94,10 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
       const { seccomp } = config.security;
       const profile = seccomp.type === 'localhost' ? await readProfile(seccomp.path) : undefined;
       const engineSecurity = { profile, hasSelinux: (await features()).seLinux };
-      const created = containerOptions(sandboxId, config, nodeName, engineSecurity);
+      const created = containerOptions(sandboxId, config, nodeName, {
+        ...engineSecurity,
+        ...options.logLimits,
+      });
       if (!config.security.privileged) return createFresh(engine, created);
       privileges ??= call(engine.version()).then(({ Version }) => privilegedReplacement(Version));
       return createFresh(engine, withPrivileges(created, await privileges));
