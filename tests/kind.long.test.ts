@@ -53,6 +53,29 @@ async function checkAddons(caller: KindCaller, control: string, lab: string): Pr
   );
 }
 
+/** Nodes and pods reach a container on the network `kind` by its name, unless their node is cut off. */
+async function checkKindNetwork(caller: KindCaller, cluster: string, lab: string): Promise<void> {
+  const [server, worker] = [ownName('kind-server'), `${cluster}-worker`];
+  const serve = `require('http').createServer((_, response) => response.end('hello')).listen(5000)`;
+  const get = `fetch('http://${server}:5000', { signal: AbortSignal.timeout(5000) }).then((r) => r.text()).then(console.log)`;
+  const ask = `docker exec ${worker} node -e "${get}"`;
+  await caller.output(`docker run -d --name ${server} --network kind --entrypoint node \\
+    "$(docker inspect -f '{{.Image}}' ${worker})" -e "${serve}"`);
+  try {
+    const fromPod = `until timeout 3 wget -qO- http://${server}:5000; do sleep 1; done`;
+    assert.equal(
+      await caller.output(`kubectl exec here -- sh -c '${fromPod}'`, { timeoutMs: 120_000 }),
+      'hello',
+    );
+    await caller.output(`kubelab cut ${worker} --name ${lab}`);
+    assert.notEqual((await caller.run(ask)).code, 0);
+    await caller.output(`kubelab reconnect ${worker} --name ${lab}`);
+    assert.equal(await caller.output(ask), 'hello\n');
+  } finally {
+    await caller.run(`docker rm -f ${server}`);
+  }
+}
+
 suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
   let stopEngine = () => Promise.resolve();
   before(async () => void (stopEngine = await startEngine()));
@@ -89,6 +112,7 @@ suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
 
       // kubelab's own commands use the same node names.
       assert.equal(await caller.output(`kubelab shell ${control} --name ${lab} -- hostname`), `${control}\n`);
+      if (driver === 'docker') await checkKindNetwork(caller, name, lab);
       await checkAddons(caller, control, lab);
       assert.equal(
         await caller.output(`kind export logs -n ${name} logs; test -s logs/members/${worker}.log`),

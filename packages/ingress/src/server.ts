@@ -40,7 +40,9 @@ export class IngressServer {
 
   constructor(options: IngressServerOptions) {
     this.options = options;
-    this.address = options.flags['node-ip'].includes(',') ? '::' : options.flags['node-ip'];
+    const addresses = options.flags['node-ip'];
+    const everywhere = addresses.includes(':') ? '::' : '0.0.0.0';
+    this.address = addresses.includes(',') ? everywhere : addresses;
     this.#requests = new RequestHandler(options, new Destinations(options, this.turns, this.#parts));
     this.#http = this.createPlainPort(HTTP_LISTENER);
     const secure = this.createTls(HTTPS_LISTENER);

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { errorMessage } from '@kubelab/component-base';
 import { type IpFamily, ofFamily } from '@kubelab/component-base/ip';
+import { ownInterfaces } from '@kubelab/component-base/own-network';
 import { compileIpvsRules, IPVS_TABLES } from './core/ipvs-rules.ts';
 import {
   boundAddresses,
@@ -70,12 +71,19 @@ export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRu
   };
 }
 
-/** The addresses of `--node-ip` with their networks, or without that flag all addresses of the node. */
+/**
+ * The addresses of `--node-ip` with their networks, or without that flag all addresses of the node. A container's addresses on other
+ * networks count too, because the engine may forward published ports to them.
+ */
 export function nodeNetworks(nodeIp: string | undefined, family: IpFamily): string[] {
+  const { otherAddresses } = ownInterfaces();
   return Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
     .filter((one) => one.family === family && !one.internal && !one.scopeid)
-    .filter(({ address }) => nodeIp === undefined || address === ofFamily(nodeIp, family))
+    .filter(
+      ({ address }) =>
+        nodeIp === undefined || address === ofFamily(nodeIp, family) || otherAddresses.includes(address),
+    )
     .flatMap(({ cidr }) => cidr ?? []);
 }
 

@@ -49,7 +49,7 @@ export function kubeletCommand(
     'hostname-override': flags.name,
     'node-ip': nodeIp,
     // A dual-stack node listens on both families.
-    address: listenIps === undefined ? nodeIp : '::',
+    address: listenIps === undefined ? nodeIp : listenIps.includes(':') ? '::' : '0.0.0.0',
     port: flags['kubelet-port'],
     'root-dir': `${flags['data-dir']}/kubelet`,
     // All nodes share this folder, which is next to their data folders.

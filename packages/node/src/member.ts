@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import { networkInterfaces } from 'node:os';
 import type { Clock, ComponentOptions, Logger } from '@kubelab/component-base';
+import { ownInterfaces } from '@kubelab/component-base/own-network';
 import {
   engineEnvironment,
   readEngineSettings,
@@ -35,7 +35,7 @@ export const node: ComponentOptions<typeof nodeFlags> = {
   async start({ flags, env, log, clock, signal, onStop }) {
     const own =
       flags['node-ip'] === undefined
-        ? ownNodeAddresses(networkInterfaces(), flags['cluster-cidr'])
+        ? findAddresses(flags['cluster-cidr'])
         : { nodeIp: flags['node-ip'], listenIps: flags['listen-ips'] };
     const manager = new ProcessManager(spawnProcess, clock, log);
     onStop(() => manager.stopAll());
@@ -79,6 +79,14 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     log.info('node processes started', { nodeIp: own.nodeIp, podCidr });
   },
 };
+
+/** The node also listens on its other networks, because the engine may forward published ports to any of them. */
+function findAddresses(clusterCidr: string): ReturnType<typeof ownNodeAddresses> {
+  const { own, otherAddresses } = ownInterfaces();
+  const found = ownNodeAddresses(own, clusterCidr);
+  if (otherAddresses.length === 0) return found;
+  return { ...found, listenIps: [found.listenIps ?? found.nodeIp, ...otherAddresses].join(',') };
+}
 
 /** Forwards the registry's port, so that the node can pull an image that was pushed to `localhost:5000` on the host. */
 async function forwardRegistry(forward: string, log: Logger): Promise<() => Promise<void>> {

@@ -1,4 +1,3 @@
-import { networkInterfaces } from 'node:os';
 import {
   Endpoints,
   EndpointSlice,
@@ -11,6 +10,7 @@ import {
 } from '@kubelab/api';
 import { type Clock, errorMessage, type Logger, rfc3339, type Timer } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import { ownInterfaces } from '@kubelab/component-base/own-network';
 import { hasEnvelope } from '../cache/upstream-values.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import { served } from '../registry/lookup.ts';
@@ -212,7 +212,7 @@ export function advertiseAddress(flags: ApiServerFlags): string {
   if (configured !== undefined) return configured;
   const [bound = ''] = splitList(flags['bind-address']);
   if (bound !== '0.0.0.0' && bound !== '::') return bound;
-  const own = Object.values(networkInterfaces())
+  const own = Object.values(ownInterfaces().own)
     .flatMap((list) => list ?? [])
     .filter(({ internal, family, scopeid }) => !internal && (family === 'IPv4' || scopeid === 0));
   // The Service `kubernetes` uses the primary IP family, so its endpoint must too.

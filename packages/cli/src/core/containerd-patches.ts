@@ -43,10 +43,6 @@ export function containerdRegistries(
     else if (path === `registry.mirrors.${host}.endpoint` && (host === '*' || REGISTRY_HOST.test(host))) {
       const urls = text.split(',').map((url) => (url.includes('://') ? url : `https://${url}`));
       hostMirrors[host === '*' ? '_default' : host] = urls;
-      for (const url of urls.filter(namesContainer))
-        tell(
-          `containerdConfigPatches: nodes are not on the Docker network "kind", so they may not reach ${url}`,
-        );
     } else if (path === `registry.configs.${host}.tls.insecure_skip_verify` && REGISTRY_HOST.test(host)) {
       if (text === 'true') unverified.push(host);
     } else if (path.startsWith(`registry.configs.${host}.auth.`)) ignore('use imagePullSecrets instead');
@@ -60,11 +56,6 @@ export function containerdRegistries(
     ...(hostsDir !== undefined && { hostsDir }),
   };
   return Object.keys(registries).length === 0 ? undefined : registries;
-}
-
-/** A host name without a dot is usually the name of a container. */
-export function namesContainer(url: string): boolean {
-  return /^\w+:\/\/(?!localhost\b)[\w-]+(:|\/|$)/.test(url);
 }
 
 function readSettings(fields: Fields, parseYaml: ParseYaml): TomlSetting[] {

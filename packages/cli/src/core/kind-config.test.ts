@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { suite, test } from 'node:test';
 import { describeDriver } from '@kubelab/lab/plan';
 import { withinDriverLimits } from '../up/driver-limits.ts';
+import { chooseKindNetwork } from '../up/kind-network.ts';
 import { configOfText } from '../up/request.ts';
 import { readToml } from './toml.ts';
 
@@ -113,6 +117,59 @@ suite('kubeadm patches', () => {
     assert.deepEqual([proxyMode, ipvsScheduler, notices], ['ipvs', 'lc', []]);
   });
 
+  test('log limits, an external cloud provider, search domains and unsynced writes become flags', async () => {
+    const { nodes, extraArgs, notices } = await read({
+      networking: { dnsSearch: [] },
+      kubeadmConfigPatches: [
+        '{kind: KubeletConfiguration, containerLogMaxSize: 1Mi, containerLogMaxFiles: 2}',
+        '{kind: InitConfiguration, nodeRegistration: {kubeletExtraArgs: {cloud-provider: external}}}',
+        cluster('controllerManager: {extraArgs: {cloud-provider: external}}'),
+        cluster('etcd: {local: {extraArgs: {unsafe-no-fsync: "True"}}}'),
+      ],
+    });
+    assert.deepEqual(nodes?.[0]?.kubeletExtraArgs, {
+      'container-log-max-size': '1Mi',
+      'container-log-max-files': '2',
+      'cloud-provider': 'external',
+      'dns-search': '.',
+    });
+    assert.deepEqual([extraArgs, notices], [{ etcd: { 'unsafe-no-fsync': 'true' } }, []]);
+  });
+
+  test("the files in patches.directory apply to their node in kubeadm's order", async (t) => {
+    const hostPath = await mkdtemp(join(tmpdir(), 'kubelab-patches-'));
+    t.after(() => rm(hostPath, { recursive: true }));
+    const files = {
+      'kubeletconfiguration1+json.yaml': '[{op: replace, path: /maxPods, value: 8}]',
+      'kubeletconfiguration0.yaml': 'maxPods: 7',
+      'kube-apiserver+json.json':
+        '[{"op": "add", "path": "/spec/containers/0/command/-", "value": "--event-ttl=1m"}]',
+      'kube-scheduler.yaml':
+        'spec: {hostPID: true, containers: [{name: a, resources: {requests: {cpu: 1m}}}]}',
+      'README.md': '[',
+    };
+    for (const [name, text] of Object.entries(files)) await writeFile(join(hostPath, name), text);
+    const {
+      nodes = [],
+      extraArgs,
+      notices,
+    } = await read({
+      kubeadmConfigPatches: ['Init', 'Join'].map(
+        (kind) => `{kind: ${kind}Configuration, patches: {directory: /p}}`,
+      ),
+      nodes: [{ extraMounts: [{ hostPath, containerPath: '/p' }] }, { role: 'worker' }],
+    });
+    assert.deepEqual(
+      nodes.map((node) => node.kubeletExtraArgs),
+      [{ 'max-pods': '8' }, undefined],
+    );
+    assert.deepEqual(extraArgs, { apiserver: { 'event-ttl': '1m' } });
+    assert.match(
+      notices.join('\n'),
+      /^\/spec\/hostPID in the patch \/p\/kube-scheduler.yaml .*\npatches.directory \/p is ignored.*$/,
+    );
+  });
+
   test('each ignored key is reported by name', async () => {
     const { notices } = await patched(
       cluster('imageRepository: r.test, scheduler: {extraArgs: {kube-api-qps: 9, bind-address: 0.0.0.0}}'),
@@ -155,6 +212,9 @@ suite('kubeadm patches', () => {
     [apiArgs('{authorization-moed: RBAC}'), /more open/],
     ['{kind: KubeletConfiguration, authentication: {webhook: {enabled: false}}}', /more open/],
     [apiArgs('{audit-policy-file: /etc/policy.yaml}'), /policy.yaml is not mounted/],
+    ['{kind: KubeletConfiguration, containerLogMaxFiles: 1}', /greater than 1/],
+    ['{kind: KubeletConfiguration, containerLogMaxSize: big}', /expected a size/],
+    [cluster('controllerManager: {extraArgs: {cloud-provider: aws}}'), /expected external/],
     [apiArgs('{event-ttl: soon}'), /must be a duration/],
     ['{kind: InitConfiguration, nodeRegistration: {taints: [{key: a}]}}', /invalid taint/],
   ];
@@ -201,6 +261,22 @@ suite('other settings of kind files', () => {
     ]);
     for (const text of ['[a', 'a = [1', 'a', 'a = "b', `a = ${'['.repeat(99)}`])
       assert.throws(() => readToml(text), /^Error: expected/);
+  });
+
+  test('a cluster outside Docker reports the URLs that name containers', async () => {
+    const config = await read({
+      containerdConfigPatches: [
+        '[plugins.cri.registry.mirrors."localhost:5000"]\nendpoint = ["http://registry:5000", "https://a.test"]',
+      ],
+      kubeadmConfigPatches: [apiArgs('{oidc-issuer-url: "https://dex/dex"}')],
+    });
+    const notices = [...config.notices];
+    const lab = { driver: 'netns', kindCluster: 'dev' } as const;
+    assert.equal(await chooseKindNetwork(config, lab, (notice) => notices.push(notice)), false);
+    assert.deepEqual(
+      notices.map((notice) => notice.split(' ').at(-1)),
+      ['http://registry:5000', 'https://dex/dex'],
+    );
   });
 
   test("ports and mounts that rely on the layout of kind's nodes are reported", async () => {

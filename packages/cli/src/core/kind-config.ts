@@ -5,6 +5,7 @@ import { Fields } from './fields.ts';
 import { type KindReader, nodeSettingsOf, readKindNode } from './kind-nodes.ts';
 import { usableGates, usableRuntimeConfig } from './kind-switches.ts';
 import { KIND_PROXY_MODES } from './kubeadm/kube-proxy.ts';
+import type { ReadFolder } from './kubeadm/patch-folder.ts';
 import { type ParseYaml, readPatches } from './kubeadm/patches.ts';
 import { kubeadmSettings } from './kubeadm/translate.ts';
 import { switchWords } from './switches.ts';
@@ -12,7 +13,12 @@ import { switchWords } from './switches.ts';
 /**
  * Converts a kind configuration (`kind: Cluster`). Each of its nodes becomes a node of the lab. Unsupported settings produce notices. Pure.
  */
-export function readKindConfig(value: unknown, file: string, parseYaml: ParseYaml): LabConfig {
+export function readKindConfig(
+  value: unknown,
+  file: string,
+  parseYaml: ParseYaml,
+  readFolder: ReadFolder = () => ({}),
+): LabConfig {
   const notices = new Set<string>();
   const tell = (notice: string) => void notices.add(notice);
   const reader: KindReader = { parseYaml, tell, loopbackPorts: [] };
@@ -25,7 +31,7 @@ export function readKindConfig(value: unknown, file: string, parseYaml: ParseYam
   const nodes = listed.length > 0 ? listed : [defaultNode];
   const controlPlanes = nodes.filter(({ role }) => role === 'control-plane');
   const [first = defaultNode] = controlPlanes;
-  const { kubeProxyMode, ...networking } = readNetworking(fields.fields('networking'), tell);
+  const { kubeProxyMode, dnsSearch, ...networking } = readNetworking(fields.fields('networking'), tell);
   const [gates, versions] = [switchWords(fields, 'featureGates'), switchWords(fields, 'runtimeConfig')];
   const featureGates = gates && usableGates(gates, tell);
   const runtimeConfig = versions && usableRuntimeConfig(versions, tell);
@@ -40,7 +46,10 @@ export function readKindConfig(value: unknown, file: string, parseYaml: ParseYam
     serviceSubnet: networking.network.serviceSubnet ?? '',
     proxyMode: kubeProxyMode ?? '',
   };
-  const { cluster, proxy, registrations } = kubeadmSettings({ ...generated, patches, nodes, first }, tell);
+  const { cluster, proxy, registrations } = kubeadmSettings(
+    { ...generated, patches, nodes, first, parseYaml, readFolder },
+    tell,
+  );
   const { network, skippedPhases, nodeMounts, ...components } = cluster;
   const skipped = [...skippedPhases, ...(registrations[nodes.indexOf(first)]?.skippedPhases ?? [])];
   if (kubeProxyMode === 'none') skipped.push('addon/kube-proxy');
@@ -49,12 +58,18 @@ export function readKindConfig(value: unknown, file: string, parseYaml: ParseYam
   if (new Set(names).size < names.length)
     fields.fail('kubeadmConfigPatches', 'several nodes have the same name');
   const proxyMode = kubeProxyMode === 'none' ? undefined : (proxy.mode ?? kubeProxyMode);
+  const urls = [
+    ...(registries?.mirrors ?? []),
+    ...Object.values(registries?.hostMirrors ?? {}).flat(),
+    components.extraArgs?.apiserver?.['oidc-issuer-url'] ?? '',
+  ];
   return {
     name,
     etcd: controlPlanes.length > 1 ? 3 : 1,
     apiservers: Math.max(1, Math.min(controlPlanes.length, 9)),
     nodes: registrations.map((registration, index) => {
       const node = nodes[index] ?? first;
+      if (dnsSearch !== undefined) registration.args['dns-search'] = dnsSearch.join(',') || '.';
       return {
         ...nodeSettingsOf(node, registration, nodes.length === 1, tell),
         ...(node === first && nodeMounts.length > 0 && { mounts: [...(node.mounts ?? []), ...nodeMounts] }),
@@ -72,6 +87,7 @@ export function readKindConfig(value: unknown, file: string, parseYaml: ParseYam
     ...(skipped.length > 0 && { skippedPhases: skipped }),
     pathsFrom: '.',
     loopbackPorts: reader.loopbackPorts,
+    containerUrls: [...new Set(urls.filter(namesContainer))],
     notices: [...notices],
   };
 }
@@ -81,17 +97,21 @@ export function cannotSkip(phase: string): string {
   return `${phase} cannot be turned off`;
 }
 
+/** A host name without a dot is usually the name of a container. */
+function namesContainer(url: string): boolean {
+  return /^\w+:\/\/(?!localhost\b)[\w-]+(:|\/|$)/.test(url);
+}
+
 function readNetworking(fields: Fields | undefined, tell: KindReader['tell']) {
   const address = fields?.text('apiServerAddress') || undefined;
   const isIpv6 = address?.includes(':') === true;
   if (isIpv6) tell(`apiServerAddress ${address} is ignored: the API is published on 127.0.0.1`);
-  if (fields?.raw('dnsSearch') !== undefined)
-    tell('dnsSearch is ignored: nodes use the DNS settings of this machine');
   const networking = {
     // Both 0 and -1 mean any free port.
     apiPort: Math.max(0, fields?.number('apiServerPort', -1, 65_535) ?? 0) || undefined,
     apiAddress: isIpv6 ? undefined : address,
     ...(fields?.flag('disableDefaultCNI') === true && { cni: 'none' as const }),
+    dnsSearch: fields?.texts('dnsSearch'),
     ipFamily: fields?.choice('ipFamily', IP_FAMILIES),
     kubeProxyMode: fields?.choice('kubeProxyMode', [...KIND_PROXY_MODES, 'none']),
     network: {

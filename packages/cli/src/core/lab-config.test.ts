@@ -93,7 +93,7 @@ suite("kind's configuration files", () => {
             kubeletExtraArgs:
               node-labels: "ingress-ready=true"
               max-pods: 20
-              cloud-provider: external
+              pod-max-pids: 100
         extraPortMappings:
         - {containerPort: 80, hostPort: 8080, protocol: TCP}
       - role: worker
@@ -114,7 +114,7 @@ suite("kind's configuration files", () => {
     assert.deepEqual(first?.kubeletExtraArgs, { 'max-pods': '20' });
     assert.deepEqual(config.notices, [
       'image is ignored: nodes always run the Kubernetes version of this kubelab',
-      'kubeadmConfigPatches: nodeRegistration.kubeletExtraArgs.cloud-provider of InitConfiguration is ignored: ' +
+      'kubeadmConfigPatches: nodeRegistration.kubeletExtraArgs.pod-max-pids of InitConfiguration is ignored: ' +
         "kubelab's kubelet does not have this flag",
     ]);
     assert.deepEqual(config.loopbackPorts, first?.ports);

@@ -13,6 +13,7 @@ import {
 import { Fields } from './fields.ts';
 import { readK3dConfig } from './k3d-config.ts';
 import { readKindConfig } from './kind-config.ts';
+import type { ReadFolder } from './kubeadm/patch-folder.ts';
 import type { ParseYaml } from './kubeadm/patches.ts';
 import { kubeletExtraArgs, PORT_MAX, readNode } from './node-settings.ts';
 import { readSwitches } from './switches.ts';
@@ -21,12 +22,17 @@ import { readSwitches } from './switches.ts';
  * Reads a configuration in kubelab's, kind's or k3d's format. Throws a usage error that names the invalid key. `parseYaml` parses the
  * kubeadm patches, which kind embeds as strings. Pure.
  */
-export function readLabConfig(value: unknown, file: string, parseYaml: ParseYaml): LabConfig {
+export function readLabConfig(
+  value: unknown,
+  file: string,
+  parseYaml: ParseYaml,
+  readFolder?: ReadFolder,
+): LabConfig {
   const fields = new Fields(value, file);
   const kind = fields.text('kind');
   const apiVersion = fields.text('apiVersion');
   if (kind === 'Cluster' || apiVersion?.startsWith('kind.x-k8s.io/') === true)
-    return readKindConfig(value, file, parseYaml);
+    return readKindConfig(value, file, parseYaml, readFolder);
   if (kind === 'Simple' || apiVersion?.startsWith('k3d.io/') === true) return readK3dConfig(value, file);
   if (kind !== undefined && kind !== 'Lab')
     fields.fail('kind', 'expected Lab, Cluster (kind.x-k8s.io) or Simple (k3d.io)');

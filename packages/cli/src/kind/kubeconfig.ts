@@ -52,13 +52,24 @@ export async function removeKindContext(
   }
 }
 
+/** The load balancer is only on the lab's network. The name of an API server's container works on the network `kind` too. */
+async function internalServer(plan: DriverLab['plan']): Promise<object> {
+  const [member] = membersOf(plan, plan.isOnKindNetwork === true ? 'apiserver' : 'lb');
+  if (member === undefined) return {};
+  if (member.kind === 'lb') return { server: `https://${inside(member, 'rest')}` };
+  const { containerName } = await import('@kubelab/lab/docker');
+  return {
+    server: `https://${containerName(plan, member)}:${member.ports.rest}`,
+    'tls-server-name': 'kubernetes',
+  };
+}
+
 /** Returns the change that adds the cluster to the text of a kubeconfig. */
 async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: string) {
   const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
-  const [balancer] = membersOf(plan, 'lb');
   const cluster = {
     ...own.clusters?.[0]?.cluster,
-    ...(isInternal && balancer !== undefined ? { server: `https://${inside(balancer, 'rest')}` } : {}),
+    ...(isInternal ? await internalServer(plan) : {}),
     extensions: [markOf(folder)],
   };
   const name = contextOf(plan.kindCluster ?? '');

@@ -21,6 +21,7 @@ import { chooseRuntime } from '../up/choose-runtime.ts';
 import { requireCniSupport } from '../up/cni.ts';
 import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
 import type { UpFlags } from '../up/flags.ts';
+import { chooseKindNetwork } from '../up/kind-network.ts';
 import { proxyChoice, proxyOfFile, requireProxyMode } from '../up/proxy-mode.ts';
 import { requestOf, requireHosts, requireRoom } from '../up/request.ts';
 import { stopChanged } from '../up/stop-changed.ts';
@@ -131,9 +132,11 @@ async function resolveRequest(
       'the nodes do not run containerd, so config_path and insecure_skip_verify are ignored, and only Docker Hub mirrors apply',
     );
   requireFeatures(gaps, { runtime, ...proxy });
+  const isOnKindNetwork =
+    current === undefined && (await chooseKindNetwork(config, { driver, kindCluster }, tell));
   return {
     gaps,
-    request: { ...wanted, ...proxy, driver, runtime, parts, nodeSettings: config.nodes },
+    request: { ...wanted, ...proxy, driver, runtime, parts, isOnKindNetwork, nodeSettings: config.nodes },
     isFallback: wanted.driver === undefined && !describeDriver(driver).hasContainers,
   };
 }

@@ -1,3 +1,4 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { homedir, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
@@ -45,15 +46,23 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
   return configOfText(text, path);
 }
 
+/** A folder that does not exist is mounted as an empty one. */
+function readFolder(folder: string, wanted: RegExp): Record<string, string> {
+  const names = existsSync(folder) ? readdirSync(folder).filter((name) => wanted.test(name)) : [];
+  return Object.fromEntries(names.map((name) => [name, readFileSync(resolve(folder, name), 'utf8')]));
+}
+
 export async function configOfText(text: string, path: string): Promise<LabConfig> {
   const { contentOf, yamlDocuments, yamlValue } = await import('../yaml-file.ts');
   const { readLabConfig } = await import('../core/lab-config.ts');
   const expanded = expandK3dVariables(text, process.env);
   // kind accepts duplicate keys in a patch.
-  const config = readLabConfig(yamlValue(expanded.text, path), path, (patch) =>
+  const parsePatch = (patch: string) =>
     yamlDocuments(patch, `${path}: a patch`)
       .map((document) => contentOf(document, `${path}: a patch`))
-      .filter((value) => value !== null),
+      .filter((value) => value !== null);
+  const config = readLabConfig(yamlValue(expanded.text, path), path, parsePatch, (folder, wanted) =>
+    readFolder(expandHome(folder, path), wanted),
   );
   const absolute = (file: string) => resolve(config.pathsFrom ?? dirname(path), expandHome(file, path));
   const { registries, nodes, store, upstreamDir, componentMounts } = config;

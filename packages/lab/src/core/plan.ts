@@ -65,6 +65,8 @@ export interface LabPlan extends PartChoices, LabOptions, KindAddons {
   readonly nameOnMachine?: string | undefined;
   /** The cluster's name, if the lab was created by `kubelab kind`. That command only sees such labs. */
   readonly kindCluster?: string | undefined;
+  /** True if the nodes and API servers are also on the Docker network `kind`, and the nodes' containers have kind's names. */
+  readonly isOnKindNetwork?: boolean | undefined;
   readonly driver: DriverName;
   /** True if the nodes are hollow only because no other driver worked when the lab was made. */
   readonly isFallback?: boolean | undefined;

@@ -33,6 +33,7 @@ import { isUpstream, type PartChoices } from './upstream.ts';
 export interface LabRequest extends LabOptions, KindAddons {
   readonly name: string;
   readonly kindCluster?: string | undefined;
+  readonly isOnKindNetwork?: boolean | undefined;
   readonly driver: DriverName;
   readonly light?: boolean | undefined;
   readonly timings: Timings;
@@ -102,6 +103,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
   const empty: LabPlan = {
     name: request.name,
     ...(request.kindCluster === undefined ? {} : { kindCluster: request.kindCluster }),
+    ...(request.isOnKindNetwork === true ? { isOnKindNetwork: true } : {}),
     ...(request.kindAddons === undefined ? {} : { kindAddons: request.kindAddons }),
     driver: request.driver,
     ...(request.light === true ? { light: true } : {}),
@@ -264,7 +266,7 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   // A plan from a backup file must not select programs on this machine, or an external etcd.
   const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
   // `kubelab kind` must not delete a lab that it did not create.
-  const { kindCluster: _cluster, ...own } = kept;
+  const { kindCluster: _cluster, isOnKindNetwork: _network, ...own } = kept;
   const subnet = describeLab(plan).hasMemberNetwork ? allocate.subnet() : 0;
   const moved: LabPlan = { ...own, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
   const move = (before: MemberPlan): MemberPlan => {

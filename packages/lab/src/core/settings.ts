@@ -105,6 +105,8 @@ export interface LabConfig extends KubeProxyOptions, KindAddons {
   readonly pathsFrom?: string | undefined;
   /** The ports that kind would publish on all interfaces, and a lab only on loopback. */
   readonly loopbackPorts?: readonly NodePort[] | undefined;
+  /** The URLs in a kind configuration whose host is probably a container on the Docker network `kind`. */
+  readonly containerUrls?: readonly string[] | undefined;
   /** A message for each setting in the file that kubelab does not support. */
   readonly notices: readonly string[];
 }

@@ -10,6 +10,7 @@ export { engineGaps, threadedObstacle } from '../drivers/engine-gaps.ts';
 export { DockerDriver } from '../drivers/docker/driver.ts';
 export { docker, tryDocker } from '../drivers/docker/engine.ts';
 export { ensureImage, removeImages } from '../drivers/docker/image.ts';
+export { kindNetworkObstacle } from '../drivers/docker/kind-network.ts';
 export { useEngineOf } from '../drivers/docker/lab-engine.ts';
 export { networkMtu, wayOutMtu } from '../drivers/docker/network.ts';
 export { imageInUse, LABELS, labLabels, removeObjects } from '../drivers/docker/objects.ts';

@@ -7,7 +7,6 @@ import { flagSpecs as controllerManagerFlags } from '@kubelab/controller-manager
 import { etcdFlags } from '@kubelab/etcd-lite/flags';
 import { isSetByLab, MEMBER_ADDRESS, type Part, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { flags as schedulerFlags } from '@kubelab/scheduler/flags';
-import { namesContainer } from '../containerd-patches.ts';
 import { usableGates, usableRuntimeConfig } from '../kind-switches.ts';
 import { flagProblem } from '../kubelet-args.ts';
 import { always, ignored, isLoggingFlag, NO_EFFECT, type Setting } from './settings.ts';
@@ -54,10 +53,8 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
     'secure-port': always(['6443'], MANAGED),
     'cert-dir': MANAGED,
     'oidc-issuer-url'({ text, tell }) {
-      if (namesContainer(text) || /^https:\/\/(localhost|127\.0\.0\.1)\b/.test(text))
-        tell(
-          `the API server does not run on a node or on the Docker network "kind", so it may not reach ${text}`,
-        );
+      if (/^https:\/\/(localhost|127\.0\.0\.1)\b/.test(text))
+        tell(`the API server does not run on a node, so it may not reach ${text}`);
       return text;
     },
     'allow-privileged': always(['true'], (setting) => setting.refuse('privileged pods cannot be turned off')),
@@ -67,6 +64,8 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
   'controller-manager': {
     ...SERVING('10257', '/etc/kubernetes/controller-manager.conf'),
     'cluster-name': NO_EFFECT,
+    // No cloud controllers are built in, so upstream runs the same controllers with either value.
+    'cloud-provider': always(['', 'external'], (setting) => setting.fail('expected external')),
   },
 };
 

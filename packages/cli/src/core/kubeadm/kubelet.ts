@@ -1,5 +1,5 @@
 /** Translates a KubeletConfiguration and `kubeletExtraArgs` into the flags of kubelab's kubelet. Pure. */
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, type FlagSpecs } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import { readKubeletConfig } from '@kubelab/kubelet/config-file';
 import { kubeletFlags } from '@kubelab/kubelet/flags';
@@ -117,6 +117,8 @@ function addFlag(args: Record<string, string>, setting: Setting, name: string, v
   const text = value.replace(/^(True|False)$/, (word) => word.toLowerCase());
   const problem = flagProblem(kubeletFlags, [`--${name}=${text}`]);
   if (problem !== undefined) setting.fail(problem.message, problem.hint);
+  const refusal = (kubeletFlags as FlagSpecs)[name]?.check?.([text]);
+  if (refusal !== undefined) setting.fail(refusal);
   if (kubeletArgProblem(name, text) === undefined) args[name] = text;
   else MANAGED(setting);
 }

@@ -47,6 +47,8 @@ export function registrationOf(
     ),
     'nodeRegistration.ignorePreflightErrors': NO_EFFECT,
     'nodeRegistration.imagePullPolicy': NO_EFFECT,
+    // `translate.ts` has already applied these patches.
+    'patches.directory': NO_EFFECT,
     skipPhases(setting) {
       for (const phase of setting.list.map(String)) {
         if (ADDON_PHASE.test(phase)) result.skippedPhases.push(phase);

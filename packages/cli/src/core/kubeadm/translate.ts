@@ -12,13 +12,15 @@ import {
   generateDocuments,
   type KubeadmVersion,
   minorOf,
+  type Tree,
   versionFor,
 } from './documents.ts';
 import { type ProxySettings, proxySettings } from './kube-proxy.ts';
 import { kubeletConfigArgs } from './kubelet.ts';
+import { folderPatches, type FolderReader } from './patch-folder.ts';
 import { applyPatches, hasPatchFor, type Patch } from './patches.ts';
 import { type Registration, registrationOf } from './registration.ts';
-import { type Rule, type Tell, translate, valueAt } from './settings.ts';
+import { type Comparison, type Rule, type Tell, translate, valueAt } from './settings.ts';
 
 export interface PatchedNode {
   readonly image: string | undefined;
@@ -26,7 +28,7 @@ export interface PatchedNode {
   readonly mounts: readonly NodeMount[] | undefined;
 }
 
-export interface KubeadmInput extends Omit<DocumentInput, 'version'> {
+export interface KubeadmInput extends Omit<DocumentInput, 'version'>, FolderReader {
   readonly patches: readonly Patch[];
   readonly nodes: readonly PatchedNode[];
   /** The control plane node that runs `kubeadm init`. The others join. */
@@ -47,13 +49,22 @@ export function kubeadmSettings(input: KubeadmInput, tell: Tell): KubeadmSetting
   const ofFirst = applyPatches(shared, first.patches, tell);
   // `kubeadm init` uploads the settings of the cluster, the kubelets and kube-proxy, and the other nodes download them.
   const uploaded = { generated, patched: ofFirst, tell };
-  const cluster = clusterSettings(uploaded, first.mounts ?? []);
-  const configArgs = kubeletConfigArgs(uploaded);
+  /** Each node applies its `patches.directory` to what it has downloaded. */
+  const withFolder = (node: PatchedNode, registration: Tree): Comparison => {
+    const directory = valueAt(registration, ['patches', 'directory']);
+    if (typeof directory !== 'string' || directory === '') return uploaded;
+    const patches = folderPatches(directory, node.mounts ?? [], input, tell);
+    return { ...uploaded, patched: applyPatches(ofFirst, patches, tell) };
+  };
+  const onFirst = withFolder(first, ofFirst.InitConfiguration);
+  const cluster = clusterSettings(onFirst, first.mounts ?? []);
+  const firstArgs = kubeletConfigArgs(onFirst);
   const registrations = nodes.map((node) => {
     const patched = node === first ? ofFirst : applyPatches(shared, node.patches, tell);
     const kind = node === first ? 'InitConfiguration' : 'JoinConfiguration';
     const used = { ...ofFirst, InitConfiguration: patched[kind], JoinConfiguration: patched[kind] };
     reportUnused(shared, patched, used, tell);
+    const configArgs = node === first ? firstArgs : kubeletConfigArgs(withFolder(node, patched[kind]));
     return registrationOf(kind, { generated, patched, tell }, configArgs);
   });
   return { cluster, proxy: proxySettings(uploaded), registrations };

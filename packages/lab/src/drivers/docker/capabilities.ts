@@ -20,16 +20,17 @@ const WHERE_AVAILABLE = ['SYS_RESOURCE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE']
 export async function runNode(
   name: string,
   words: readonly string[],
+  run: (words: readonly string[]) => Promise<unknown> = (all) => docker('run', ...all),
   wanted: readonly string[] = [...POD_CAPABILITIES, ...WHERE_AVAILABLE],
 ): Promise<void> {
   try {
-    await docker('run', ...wanted.map((each) => `--cap-add=${each}`), ...words);
+    await run([...wanted.map((each) => `--cap-add=${each}`), ...words]);
   } catch (error) {
     const fewer = error instanceof EngineError ? withoutRejected(wanted, error.message) : wanted;
     if (fewer.length === wanted.length) throw error;
     // If runc failed, the container already exists.
     await tryDocker('rm', '--force', name);
-    await runNode(name, words, fewer);
+    await runNode(name, words, run, fewer);
   }
 }
 

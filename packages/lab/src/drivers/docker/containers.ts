@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { quantityValue } from '@kubelab/api/quantity';
+import { OWN_NETWORK } from '@kubelab/component-base/own-network';
 import { componentMounts } from '../../core/component-files.ts';
 import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hasIpv6 } from '../../core/ip-family.ts';
@@ -40,11 +41,22 @@ export interface ContainerContext {
   manifests(node: string): string;
   readonly images: string;
   readonly socket: string;
+  /** The IPv4 subnet of the lab's network. Only needed if members are on other networks too. */
+  readonly subnet?: string | undefined;
   readonly isPodman?: boolean;
   readonly isRootless?: boolean;
 }
 
+/** The network that all clusters of kind share, and to which scripts connect their registries and other containers. */
+export const KIND_NETWORK = 'kind';
+
+export function joinsKindNetwork({ isOnKindNetwork }: LabPlan, { kind }: MemberPlan): boolean {
+  return isOnKindNetwork === true && (kind === 'node' || kind === 'apiserver');
+}
+
 export function containerName(plan: LabPlan, member: MemberPlan): string {
+  // Scripts pass the output of `kind get nodes` to `docker exec`.
+  if (joinsKindNetwork(plan, member) && member.node?.name !== undefined) return member.name;
   const name = member.process ?? member.name;
   return plan.compose?.containers[name] ?? `${plan.compose?.project ?? machineName(plan)}-${name}`;
 }
@@ -99,8 +111,14 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
   const name = member.process ?? member.name;
   const sharing = sharingWith(plan, member);
   const labels = [...context.labels, `${LABELS.member}=${name}`];
+  const joinsKind = joinsKindNetwork(plan, member);
+  // The engine resolves host names too, so on a shared network `apiserver-1` would lead to the API servers of other clusters.
+  const hostname = joinsKind && member.kind !== 'node' ? containerName(plan, member) : name;
   const words = [
-    ['--name', containerName(plan, member), '--hostname', name],
+    ['--name', containerName(plan, member), '--hostname', hostname],
+    joinsKind
+      ? ['--label', `${LABELS.otherNetwork}=${KIND_NETWORK}`, '--env', `${OWN_NETWORK}=${context.subnet}`]
+      : [],
     labels.flatMap((label) => ['--label', label]),
     ['--network', networkName(plan)],
     sharing.flatMap((each) => ['--network-alias', each.name]),

@@ -43,6 +43,24 @@ function spec(name: string, change: Partial<ContainerContext> = {}, lab = plan) 
 }
 
 suite('containers of a lab', () => {
+  test("on the network kind, nodes have kind's names, and no host name is shared with another cluster", () => {
+    const joined = planLab(
+      { ...request, isOnKindNetwork: true, nodeSettings: [{ name: 'dev-worker' }] },
+      allocator,
+    );
+    const words = (name: string) => spec(name, { subnet: '172.19.0.0/16' }, joined).words.join(' ');
+    assert.match(
+      words('dev-worker'),
+      /--name dev-worker --hostname dev-worker .*KUBELAB_OWN_NETWORK=172.19.0.0\/16/,
+    );
+    assert.match(
+      words('apiserver-1'),
+      /--hostname lab-apiserver-1 .*other-network=kind .*--network-alias apiserver-1/,
+    );
+    assert.doesNotMatch(words('etcd-1'), /other-network/);
+    assert.equal(relocatePlan(joined, 'copy', allocator).isOnKindNetwork, undefined);
+  });
+
   test("a mount in /var/log is not hidden by the node's own log folder", () => {
     const mounts = [
       { hostPath: 'data/audit', isInLab: true, containerPath: '/var/log/audit', readOnly: false },

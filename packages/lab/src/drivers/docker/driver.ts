@@ -30,12 +30,14 @@ import {
   containerPaths,
   containerSpec,
   dataVolumeName,
+  joinsKindNetwork,
   MEMBER,
   memberStateOf,
   networkName,
 } from './containers.ts';
 import { docker, inspectContainers, tryDocker } from './engine.ts';
 import { ensureImage, removeImages } from './image.ts';
+import { ensureKindNetwork, ipv4SubnetOf, runOnKindNetwork } from './kind-network.ts';
 import { prepareEngine, requireSharedFolder } from './lab-engine.ts';
 import { ensureNetwork } from './network.ts';
 import {
@@ -73,6 +75,7 @@ export class DockerDriver implements Driver {
     if (engine.isInVm || existsSync('/.dockerenv')) await requireSharedFolder(lab.folder, image);
     await prepareHosts(lab);
     await ensureNetwork(lab);
+    if (lab.plan.isOnKindNetwork === true) await ensureKindNetwork(networkName(lab.plan));
   }
 
   async wake(tell: (line: string) => void): Promise<number> {
@@ -106,6 +109,7 @@ export class DockerDriver implements Driver {
       manifests: (node) => nodeConfigFolder(lab, node),
       images: folder.images,
       socket: await engineSocket(),
+      subnet: plan.isOnKindNetwork === true ? await ipv4SubnetOf(networkName(plan)) : undefined,
       ...(await engineKind()),
     };
     const containers = await containersOf(plan);
@@ -364,8 +368,11 @@ async function startMember(
     await docker('rm', '--force', '--volumes', container.id);
   }
   // The image is built locally. An image of the same name in a registry cannot be trusted.
-  const all = ['--detach', '--pull=never', ...words];
-  await (member.kind === 'node' ? runNode(containerName(plan, member), all) : docker('run', ...all));
+  const all = ['--pull=never', ...words];
+  const name = containerName(plan, member);
+  const launch = (args: readonly string[]) =>
+    joinsKindNetwork(plan, member) ? runOnKindNetwork(name, args) : docker('run', '--detach', ...args);
+  await (member.kind === 'node' ? runNode(name, all, launch) : launch(all));
 }
 
 async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {

@@ -22,6 +22,8 @@ export const LABELS = {
   spec: 'kubelab.spec',
   /** On control-plane nodes: the members that run there as static pods. */
   hosted: 'kubelab.hosted',
+  /** A network that the container is on besides the lab's. */
+  otherNetwork: 'kubelab.other-network',
 } as const;
 
 /** The labels that Compose gives to the containers of a project. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { MemberPlan } from '../../core/plan.ts';
 import type { MemberState } from '../driver.ts';
 import { docker } from './engine.ts';
+import { LABELS } from './objects.ts';
 
 export interface OperatedContainer {
   readonly id: string;
@@ -31,7 +32,7 @@ const RULES =
   'add table inet kubelab_cut; delete table inet kubelab_cut; add table inet kubelab_cut; ' +
   'add chain inet kubelab_cut in { type filter hook prerouting priority -500; }; ' +
   'add chain inet kubelab_cut out { type filter hook postrouting priority 500; }; ' +
-  'add rule inet kubelab_cut in iifname "eth0" drop; add rule inet kubelab_cut out oifname "eth0" drop';
+  'add rule inet kubelab_cut in iifname "eth*" drop; add rule inet kubelab_cut out oifname "eth*" drop';
 
 /**
  * A node has to keep its address, because its kubelet has reported it to the cluster. Other members are found by name and may get another
@@ -42,8 +43,9 @@ export async function cutContainer(
   { kind }: Pick<MemberPlan, 'kind'>,
   network: string,
 ): Promise<void> {
-  if (kind === 'node') await changeRules(container, RULES);
-  else if (await isConnected(container, network)) await docker('network', 'disconnect', network, container);
+  if (kind === 'node') return changeRules(container, RULES);
+  for (const each of [network, ...(await otherNetworks(container))])
+    if (await isConnected(container, each)) await docker('network', 'disconnect', each, container);
 }
 
 export async function reconnectContainer(
@@ -53,9 +55,19 @@ export async function reconnectContainer(
 ): Promise<void> {
   // The table is added first so that there is one to delete. A restarted node has none.
   if (kind === 'node')
-    await changeRules(container, 'add table inet kubelab_cut; delete table inet kubelab_cut');
-  else if (!(await isConnected(container, network)))
+    return changeRules(container, 'add table inet kubelab_cut; delete table inet kubelab_cut');
+  if (!(await isConnected(container, network)))
     await docker('network', 'connect', '--alias', name, network, container);
+  for (const other of await otherNetworks(container))
+    if (!(await isConnected(container, other))) await docker('network', 'connect', other, container);
+}
+
+async function otherNetworks(container: string): Promise<string[]> {
+  const labels = JSON.parse(await inspect(container, '{{json .Config.Labels}}')) as Record<
+    string,
+    string
+  > | null;
+  return [labels?.[LABELS.otherNetwork] ?? []].flat();
 }
 
 /** A node that is down has no rules. If it is marked as cut off, the rules are added when it starts. */

@@ -86,6 +86,7 @@ export async function listContainers({ filter, memberLabel }: OwnContainer): Pro
     '[{{json .Id}},{{json .State}},{{json .Config.Labels}},{{json .NetworkSettings.Networks}},{{json .Config.Cmd}},{{json .RestartCount}}]';
   return (await inspectContainers(ids, format))
     .map((line) => JSON.parse(line) as Inspected)
+    .map(withoutOtherNetwork)
     .map(([id, state, labels, networks, command, restarts]) => ({
       id,
       member: labels[memberLabel] ?? '',
@@ -104,6 +105,11 @@ export async function listContainers({ filter, memberLabel }: OwnContainer): Pro
       const kind = kindOf(container.member);
       return kind === undefined ? [] : [{ ...container, kind }];
     });
+}
+
+function withoutOtherNetwork([id, state, labels, networks, ...rest]: Inspected): Inspected {
+  const own = Object.entries(networks ?? {}).filter(([name]) => name !== labels[LABELS.otherNetwork]);
+  return [id, state, labels, Object.fromEntries(own), ...rest];
 }
 
 function eachMember(container: Omit<Container, 'kind'>): Omit<Container, 'kind'>[] {

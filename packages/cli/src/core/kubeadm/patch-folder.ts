@@ -1,0 +1,88 @@
+/** Converts the files in kubeadm's `patches.directory` into patches of the documents that are translated. Pure. */
+import { posix } from 'node:path';
+import { isWithin, mountAt, type NodeMount } from '@kubelab/lab/plan';
+import { splitKubeletArg } from '../kubelet-args.ts';
+import { isTree, type Tree } from './documents.ts';
+import type { ParseYaml, Patch } from './patches.ts';
+import type { Tell } from './settings.ts';
+
+/** Returns the texts of the files in a folder of the machine whose names match, by their names. */
+export type ReadFolder = (folder: string, wanted: RegExp) => Readonly<Record<string, string>>;
+
+export interface FolderReader {
+  readonly parseYaml: ParseYaml;
+  readonly readFolder: ReadFolder;
+}
+
+/** kubeadm's `target[suffix][+patchtype].extension`. It skips other files. */
+const FILE_NAME =
+  /^(etcd|kube-apiserver|kube-controller-manager|kube-scheduler|kubeletconfiguration|corednsdeployment).*\.(json|yaml)$/;
+
+/** The sections of ClusterConfiguration, by the static pod that they configure. */
+const SECTIONS: Readonly<Record<string, readonly string[]>> = {
+  etcd: ['etcd', 'local'],
+  'kube-apiserver': ['apiServer'],
+  'kube-controller-manager': ['controllerManager'],
+  'kube-scheduler': ['scheduler'],
+};
+
+const ADDS_FLAG = /^\/spec\/containers\/0\/(command|args)\/-$/;
+/** Names only identify what to patch. Requests have no effect, because the control plane takes no resources from a node. */
+const WITHOUT_EFFECT =
+  /^\/(apiVersion|kind|metadata\/name(space)?|spec\/containers\/\d+\/(name|resources\/requests(\/.*)?))$/;
+
+/** The patches in a folder of a node with these mounts, in kubeadm's order. */
+export function folderPatches(
+  directory: string,
+  mounts: readonly NodeMount[],
+  { parseYaml, readFolder }: FolderReader,
+  tell: Tell,
+): Patch[] {
+  const folder = mountAt(mounts, directory);
+  if (
+    folder === undefined ||
+    mounts.some(({ containerPath }) => isWithin(posix.dirname(containerPath), directory))
+  ) {
+    tell(`patches.directory ${directory} is ignored: the node's extraMounts must mount it as a whole`);
+    return [];
+  }
+  const files = readFolder(folder.hostPath, FILE_NAME);
+  return Object.keys(files)
+    .toSorted()
+    .flatMap((name) => {
+      const [, target = ''] = FILE_NAME.exec(name) ?? [];
+      const path = posix.join(directory, name);
+      return parseYaml(files[name] ?? '').flatMap((content): Patch[] => {
+        if (target !== 'kubeletconfiguration') return podPatches(path, SECTIONS[target], content, tell);
+        return [{ path, kind: 'KubeletConfiguration', apiVersion: '', content: content as Patch['content'] }];
+      });
+    });
+}
+
+/** Flags that a JSON patch appends become `extraArgs`. All other changes are reported. */
+function podPatches(
+  path: string,
+  section: readonly string[] | undefined,
+  content: unknown,
+  tell: Tell,
+): Patch[] {
+  const operations = Array.isArray(content)
+    ? content.filter(isTree)
+    : [{ op: 'add', path: '', value: content }];
+  return operations.flatMap(({ op, path: at, value }) => {
+    if (section !== undefined && op === 'add' && ADDS_FLAG.test(String(at)) && typeof value === 'string') {
+      const extraArgs = Object.fromEntries([splitKubeletArg(value)]);
+      const nested = section.reduceRight<Tree>((inner, key) => ({ [key]: inner }), { extraArgs });
+      return [{ path, kind: 'ClusterConfiguration', apiVersion: '', content: nested }];
+    }
+    for (const leaf of op === 'test' ? [] : leaves(String(at), value))
+      if (!WITHOUT_EFFECT.test(leaf))
+        tell(`${leaf} in the patch ${path} is ignored: kubelab has no equivalent`);
+    return [];
+  });
+}
+
+function leaves(at: string, value: unknown): string[] {
+  if (typeof value !== 'object' || value === null) return [at];
+  return Object.entries(value).flatMap(([key, inner]) => leaves(`${at}/${key}`, inner));
+}

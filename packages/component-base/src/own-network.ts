@@ -1,0 +1,27 @@
+import { BlockList } from 'node:net';
+import { networkInterfaces } from 'node:os';
+
+/** In a container that is on several networks, this variable has the IPv4 subnet of the lab's. */
+export const OWN_NETWORK = 'KUBELAB_OWN_NETWORK';
+
+type Interfaces = ReturnType<typeof networkInterfaces>;
+
+/**
+ * The interfaces from which a member chooses its address, and the IPv4 addresses that it has on the engine's other networks. The
+ * engine numbers a container's interfaces in a different order at each start, so `eth0` may be on any of its networks.
+ */
+export function ownInterfaces(
+  all: Interfaces = networkInterfaces(),
+  subnet = process.env[OWN_NETWORK],
+): { readonly own: Interfaces; readonly otherAddresses: readonly string[] } {
+  if (!subnet) return { own: all, otherAddresses: [] };
+  const [first = '', bits] = subnet.split('/');
+  const network = new BlockList();
+  network.addSubnet(first, Number(bits));
+  const own = Object.entries(all).filter(([, list]) => list?.some(({ address }) => network.check(address)));
+  const otherAddresses = Object.entries(all)
+    .flatMap(([name, list = []]) => (/^eth\d+$/.test(name) ? list : []))
+    .filter(({ address, family }) => family === 'IPv4' && !network.check(address))
+    .map(({ address }) => address);
+  return { own: Object.fromEntries(own), otherAddresses };
+}

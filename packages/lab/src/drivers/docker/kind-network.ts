@@ -1,0 +1,43 @@
+/** The Docker network `kind`. Each cluster keeps a network of its own, on which its members find each other, and joins this one too. */
+import { USUAL_MTU } from './core/engine.ts';
+import { KIND_NETWORK } from './containers.ts';
+import { docker, tryDocker } from './engine.ts';
+import { MTU_OPTION, networkMtu } from './network.ts';
+import { engineKind } from './probe.ts';
+
+/** The subnet that kind derives from the network's name. */
+const IPV6_SUBNET = 'fc00:f853:ccd:e793::/64';
+
+/** Why a new cluster with these nodes cannot join the network, if it cannot. */
+export async function kindNetworkObstacle(nodes: readonly string[]): Promise<string | undefined> {
+  if ((await engineKind()).isPodman === true) return 'the engine is podman';
+  const containers = (await docker('ps', '--all', '--format', '{{.Names}}')).split('\n');
+  const taken = nodes.find((node) => containers.includes(node));
+  return taken === undefined ? undefined : `Docker already has a container named ${taken}`;
+}
+
+/** Creates the network with IPv6 if possible, because the real kind would use it too. Like kind, kubelab never removes it. */
+export async function ensureKindNetwork(labNetwork: string): Promise<void> {
+  const exists = async () => (await networkMtu(KIND_NETWORK)) !== undefined;
+  if (await exists()) return;
+  const mtu = (await networkMtu(labNetwork)) ?? USUAL_MTU;
+  const create = ['network', 'create', '--opt', `${MTU_OPTION}=${mtu}`];
+  await tryDocker(...create, '--ipv6', '--subnet', IPV6_SUBNET, KIND_NETWORK);
+  if (await exists()) return;
+  await docker(...create, KIND_NETWORK).catch(async (error: unknown) => {
+    // Another cluster may have created it meanwhile.
+    if (!(await exists())) throw error;
+  });
+}
+
+/** Like `docker run --detach`, which only takes a second network since Docker 25. */
+export async function runOnKindNetwork(name: string, words: readonly string[]): Promise<void> {
+  await docker('create', ...words);
+  await docker('network', 'connect', KIND_NETWORK, name);
+  await docker('start', name);
+}
+
+export async function ipv4SubnetOf(network: string): Promise<string | undefined> {
+  const subnets = await docker('network', 'inspect', '--format', '{{json .IPAM.Config}}', network);
+  return /"Subnet":"([\d./]+)"/.exec(subnets)?.[1];
+}
