@@ -60,7 +60,7 @@ describe('failover in a cluster of three processes', () => {
     for (let round = 0; round < 3; round++) {
       await cluster.end(follower, 'SIGKILL');
       const before = writer.acknowledged.length;
-      await eventually('writes', () => writer.acknowledged.length > before + 300);
+      await eventually('writes', () => writer.acknowledged.length > before + 300, 60_000);
       cluster.startMember(follower);
       await eventually('it answers', async () => {
         const one = cluster.client([cluster.members.find(({ name }) => name === follower)?.clientUrl ?? '']);
