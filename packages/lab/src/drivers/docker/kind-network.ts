@@ -10,7 +10,7 @@ const IPV6_SUBNET = 'fc00:f853:ccd:e793::/64';
 
 /** Why a new cluster with these nodes cannot join the network, if it cannot. */
 export async function kindNetworkObstacle(nodes: readonly string[]): Promise<string | undefined> {
-  if ((await engineKind()).isPodman === true) return 'the engine is podman';
+  if ((await engineKind()).isPodman) return 'the engine is podman';
   const containers = (await docker('ps', '--all', '--format', '{{.Names}}')).split('\n');
   const taken = nodes.find((node) => containers.includes(node));
   return taken === undefined ? undefined : `Docker already has a container named ${taken}`;
