@@ -60,7 +60,7 @@ spec:
   containers:
     - name: client
       image: kubelab-test/web:1
-      command: [sh, -c, 'until timeout 3 wget -qO- web.default.svc.cluster.local; do sleep 0.2; done']
+      command: [sh, -c, 'until timeout 3 wget -qO- web.default.svc.cluster.local 2>/dev/null; do sleep 0.2; done']
 END
 if ! kubectl wait --for=jsonpath='{.status.phase}'=Succeeded pod/client --timeout=120s; then
   kubectl get events
