@@ -156,7 +156,9 @@ test('reset and restore keep the node names, and a restored lab is not a kind cl
 test('a cluster that fails to start is deleted, unless --retain is given', async () => {
   await using caller = new KindCaller('hollow');
   const create = `kubelab kind create cluster -n ${ownName('fails')} --config -`;
-  const input = `${KIND_HEADER}runtimeConfig: {no.such.group/v1: "true"}`;
+  const patch =
+    '{kind: ClusterConfiguration, apiServer: {extraArgs: {enable-admission-plugins: NoSuchPlugin}}}';
+  const input = `${KIND_HEADER}kubeadmConfigPatches: ["${patch}"]`;
   assert.equal((await caller.run(create, { input })).code, 1);
   assert.equal(await caller.output('kubelab kind get clusters'), '');
   assert.equal((await caller.run(`${create} --retain`, { input })).code, 1);
