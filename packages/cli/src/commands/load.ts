@@ -29,6 +29,6 @@ export const load = defineCommand({
   },
 });
 
-export function sourceNamed(word: string): ImageSource {
+function sourceNamed(word: string): ImageSource {
   return existsSync(word) ? { file: word } : { image: word };
 }

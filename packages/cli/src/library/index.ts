@@ -38,7 +38,7 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
   running.set(name, entry);
   try {
     await runner.call('up', flagsOf(options), options.onOutput);
-    if (options.images !== undefined) await runner.call('load', options.images);
+    if (options.images !== undefined && options.images.length > 0) await runner.call('load', options.images);
     let usualSave = INITIAL_SAVE;
     const env = await runner.call('env');
     return {

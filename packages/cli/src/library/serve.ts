@@ -3,10 +3,9 @@ import { createInterface } from 'node:readline';
 import { openLab, operate, requireMembers } from '@kubelab/lab';
 import { requireSaveName } from '@kubelab/lab/saves';
 import { labVariables } from '../commands/env.ts';
-import { sourceNamed } from '../commands/load.ts';
+import { load } from '../commands/load.ts';
 import { up } from '../commands/up.ts';
 import { downLab } from '../operations/down.ts';
-import { loadImages } from '../operations/load.ts';
 import { createSave, type ResetOptions, resetToSave } from '../operations/saves.ts';
 import { renewCertificates, startMembers } from '../operations/start.ts';
 import { stopMembers } from '../operations/stop.ts';
@@ -25,7 +24,7 @@ function callsOn(name: string) {
     return [lab, requireMembers(lab.plan, [member])] as const;
   };
   return {
-    // The library's `flags` and `onOutput` options correspond to the flags and the output of this command.
+    // The library's `flags` and `onOutput` options correspond to the flags and the output of `up`. `load` also takes its command's flags.
     up: (flags: readonly string[]) => up.run(['--name', name, ...flags]),
     down: async () => void (await downLab({ name }, report)),
     env: async () => labVariables(await openLab(name)),
@@ -39,10 +38,7 @@ function callsOn(name: string) {
       await renewCertificates(lab, report);
       await startMembers(lab, members);
     },
-    async load(images: readonly string[]) {
-      const lab = await openLab(name);
-      for (const image of images) await loadImages(lab, sourceNamed(image), {}, report);
-    },
+    load: async (words: readonly string[]) => void (await load.run(['--name', name, ...words])),
     async save(save: string) {
       requireSaveName(save);
       await createSave(await openLab(name), save, report);
