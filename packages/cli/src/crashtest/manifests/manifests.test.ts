@@ -175,3 +175,13 @@ test('without a mount namespace, missing read-only volumes give a warning, and w
   );
   assert.throws(() => explainMissing([mount], 'denied'), /would write to this machine's/);
 });
+
+test('the conversion webhook of a CRD only counts if the CRD has several versions', () => {
+  const conversion = { strategy: 'Webhook', webhook: { clientConfig: { service: { name: 'webhook' } } } };
+  const countWith = (...names: string[]) => {
+    const spec = { conversion, versions: names.map((name) => ({ name })) };
+    const crd = { kind: 'CustomResourceDefinition', metadata: { name: 'pairs.example.com' }, spec };
+    return callbacksOf(crd).length;
+  };
+  assert.deepEqual([countWith('v1'), countWith('v1', 'v2')], [0, 1]);
+});

@@ -89,12 +89,13 @@ export function isShellScript([program = '', flag = '']: readonly string[]): boo
 export function callbacksOf(object: KubeObject): Callback[] {
   const { webhooks, spec } = object as {
     webhooks?: { clientConfig?: Callback }[];
-    spec?: Callback & { conversion?: { webhook?: { clientConfig?: Callback } } };
+    spec?: Callback & { versions?: unknown[]; conversion?: { webhook?: { clientConfig?: Callback } } };
   };
   if (object.kind?.endsWith('WebhookConfiguration'))
     return (webhooks ?? []).flatMap((one) => one.clientConfig ?? []);
+  // With a single version, the conversion webhook is never called, so operators often do not set it up.
   if (object.kind === 'CustomResourceDefinition')
-    return [spec?.conversion?.webhook?.clientConfig ?? []].flat();
+    return spec?.versions?.length === 1 ? [] : [spec?.conversion?.webhook?.clientConfig ?? []].flat();
   return object.kind === 'APIService' && spec?.service !== undefined ? [spec] : [];
 }
 
