@@ -79,6 +79,19 @@ test('the same write to many objects does not delay other trials', () => {
   );
 });
 
+test("the first crash is between two objects of one kind, and not during the operator's start", () => {
+  const { faults } = planOf([], (run) =>
+    run
+      .put('operator', 'ConfigMap/lock')
+      .put('operator', 'ConfigMap/metrics')
+      .put('other', 'Database/db')
+      .put('operator', 'Service/db')
+      .put('operator', 'Secret/db-tls')
+      .put('operator', 'Secret/db-tls-internal'),
+  );
+  assert.equal(faultText(faults[1] as Fault), 'Killed after creating Secret db-tls.');
+});
+
 const ALL_READS: Read[] = ['watch databases', 'watch secrets', 'cached-list databases'];
 
 test('the first trials cover every fault type and every step of the workload, even if the first step has the best ranks', () => {

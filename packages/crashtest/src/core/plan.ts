@@ -30,6 +30,10 @@ const PENALTY = {
   update: 1,
   /** No other write follows, so an interruption leaves nothing half done. */
   lastWrite: 2,
+  /** Breaks ties in favor of the first of two objects of one kind, because an operator often checks for only that one. */
+  singleObject: 0.5,
+  /** The change precedes the workload, like the creation of a leader's lock or a metrics Service. */
+  startup: 4,
   /** A missed creation is found by the next list, unlike a missed deletion or an overwritten update. */
   externalCreation: 2,
   /** A change that is not a step of the workload, such as the work of a built-in controller. */
@@ -141,10 +145,11 @@ function spread(candidates: readonly Candidate<Fault>[], steps: Plan['steps']): 
   const counts = new Map<string, number>();
   const groupsOf = (fault: Fault) => [fault.type, steps.get(fault) ?? STARTUP];
   const crowding = (count = 0) => (count === 0 ? -FIRST_BONUS : Math.log2(count));
-  const scoreOf = ({ fault, rank }: Candidate<Fault>) =>
-    rank === RANK.first
-      ? -Infinity
-      : groupsOf(fault).reduce((sum, group) => sum + crowding(counts.get(group)), rank);
+  const scoreOf = ({ fault, rank }: Candidate<Fault>) => {
+    if (rank === RANK.first) return -Infinity;
+    const base = rank + (steps.get(fault) === STARTUP ? PENALTY.startup : 0);
+    return groupsOf(fault).reduce((sum, group) => sum + crowding(counts.get(group)), base);
+  };
   const left = new Set(candidates);
   return candidates.map(() => {
     const best = left.values().reduce((a, b) => (scoreOf(b) < scoreOf(a) ? b : a));
@@ -168,6 +173,7 @@ function operatorWrite({ outcome, step, index, reads }: Place, write: Write): Op
   const next = outcome.steps
     .slice(index + 1)
     .find((later) => later.write !== undefined || isWorkloadStep(later));
+  const hasSibling = next?.moment.action === 'create' && next.moment.resource === at.resource;
   return {
     at,
     write,
@@ -177,7 +183,9 @@ function operatorWrite({ outcome, step, index, reads }: Place, write: Write): Op
     isDuplicable: at.action === 'create' && at.object.includes('*'),
     isWatched: reads.has(`watch ${at.resource}`),
     penalty:
-      (at.action === 'update' ? PENALTY.update : 0) + (next?.write === undefined ? PENALTY.lastWrite : 0),
+      (at.action === 'update' ? PENALTY.update : 0) +
+      (next?.write === undefined ? PENALTY.lastWrite : 0) +
+      (hasSibling ? 0 : PENALTY.singleObject),
   };
 }
 
