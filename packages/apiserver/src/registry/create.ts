@@ -98,8 +98,8 @@ function complete({ resource, info }: Call, registry: Registry, object: KubeObje
   // Webhooks see the object before its name is generated. They may change `generateName`, but not the namespace.
   if (resource.namespaced && object.metadata.namespace !== info.namespace) throw wrongNamespace();
   giveIdentity(registry, object);
-  prepareForCreate(resource, object);
   registry.gated.dropDisabled(resource, object, undefined);
+  prepareForCreate(resource, object);
 }
 
 /** Allocates a Service's IPs and ports, and calls `write` with the keys that claim them. Retries if another Service claims one first. */

@@ -99,10 +99,11 @@ async function decide(
         });
   const attributes = attributesOf(call, 'UPDATE', object, old);
   await registry.admission.admit(attributes);
+  // A dropped field is not a change, so it must be gone before the generation is computed.
+  registry.gated.dropDisabled(resource, object, old);
   prepareForUpdate(resource, object, copyJson(old), call.subresource?.name);
   if (call.subresource === undefined)
     stampTaints(resource, object, rfc3339(registry.objects.clock.now()), old);
-  registry.gated.dropDisabled(resource, object, old);
   const relatedKeys = allocate(object);
   refuseInvalid(registry, attributes, object);
   addWarnings(call, registry, object, old);

@@ -54,6 +54,27 @@ test('fields of a disabled gate are dropped, unless the object already has them'
   equal(kept.spec.template.spec.hostnameOverride, 'db');
 });
 
+test('a dropped field changes neither the generation nor the resourceVersion', async (t) => {
+  const api = await start(t, []);
+  const body = { apiVersion: 'apps/v1', kind: 'StatefulSet', ...statefulSet };
+  const apply = async () =>
+    (await api.ask(`PATCH ${sets}/db?fieldManager=operator`, { body, type: 'application/apply-patch+yaml' }))
+      .json;
+  const first = await apply();
+  equal(first.metadata.generation, 1);
+  deepEqual((await apply()).metadata, first.metadata);
+  equal((await api.ask(`PUT ${sets}/db`, { body })).json.metadata.generation, 1);
+});
+
+test("a dropped field does not affect a new pod's QoS class", async (t) => {
+  const api = await start(t, ['PodLevelResources=false']);
+  await api.make('/api/v1/namespaces/ns/serviceaccounts', { metadata: { name: 'db' } });
+  const resources = { limits: { cpu: '1', memory: '1Gi' } };
+  const spec = { ...template.spec, serviceAccountName: 'db', resources };
+  const pod = await api.make('/api/v1/namespaces/ns/pods', { metadata: { name: 'db' }, spec });
+  equal(pod.status.qosClass, 'BestEffort');
+});
+
 test('feature gates also control admission plugins, resources and options', async (t) => {
   const api = await start(t, ['MutatingAdmissionPolicy=false', 'WatchList=false', 'HPAScaleToZero=true']);
   const admission = await api.ask('GET /apis/admissionregistration.k8s.io/v1');
