@@ -40,7 +40,7 @@ async function searched(
   const order: string[] = [];
   const sessionOf = (job: number) => ({
     hastyMs: 2000,
-    isLate: ({ object }: Symptom) => object === options.late,
+    isLate: ({ object }: Symptom) => object !== undefined && object === options.late,
     repeatMs: (firstMs: readonly number[]) => firstMs.length * (options.repeatMs ?? 0),
     evidenceOf: async ({ operatorLog }: Trial) => ({
       comparison: '',
@@ -323,4 +323,11 @@ test('a replay file of format 1 is read, and any other file is rejected with the
   assert.throws(() => parseReplay(text.replace('"crash"', '"flood"')), /its fault is missing or invalid/);
   assert.throws(() => parseReplay(text.replace('"true"', '1')), /its commands or options/);
   for (const other of ['', 'null', '[]', '{}']) assert.throws(() => parseReplay(other), /not a replay.json/);
+});
+
+test('a trial is not repeated for a difference that is known to appear without a fault', async () => {
+  const runs = [missing('Secret late'), missing('Secret late', 'Secret b'), missing('Secret b')];
+  const { order, results } = await searched([A, B], runs, { late: 'Secret late' });
+  assert.deepEqual(order, ['hasty a', 'hasty b', 'patient b']);
+  assert.deepEqual(results, ['passed', 'finding']);
 });

@@ -165,6 +165,9 @@ export class Search {
     const { budget, generalize } = this.#options;
     const { trial } = suspect;
     if (this.#merge(trial, suspect.symptoms)) return;
+    // An earlier repeat may have shown that these differences also appear without a fault.
+    if (suspect.symptoms.every((symptom) => session.isLate(symptom)))
+      return void Object.assign(trial, { result: 'passed', detail: undefined });
     const earlier = budget.aborted ? sameCause(this.#repeated, suspect, generalize) : undefined;
     if (earlier !== undefined) {
       // The same symptom went away with more time in another trial, and no time is left to check this one.
