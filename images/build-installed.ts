@@ -8,8 +8,8 @@ import { baseImage } from './base.ts';
 import { buildImage } from './docker-build.ts';
 
 /**
- * Builds the members' image from an installed package, which has neither sources nor a lock file. The image gets the files that npm has
- * installed. In the package, this runs as `dist/build-image.js NAME`.
+ * Builds kubelab's container image from an installed package, which has neither sources nor a lock file. The image gets the files that npm
+ * has installed. In the package, this runs as `dist/build-image.js NAME`.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const [image = 'kubelab:latest'] = process.argv.slice(2);

@@ -83,7 +83,7 @@ export async function copyMachineFiles(folder: string): Promise<void> {
   await cp('/etc/ssl/certs/ca-certificates.crt', join(folder, 'etc/ssl/certs/ca-certificates.crt')).catch(
     () => undefined,
   );
-  // An installed package copies its dependencies into the image itself.
+  // An installed package has no lock file. In that case, the dependencies are copied later, when the image is built.
   if (existsSync(LOCK_FILE)) await copyPackages(join(folder, 'kubelab'));
 }
 
@@ -134,7 +134,7 @@ async function copyPackages(target: string): Promise<void> {
   }
 }
 
-/** The lock file lists packages for other platforms, which are not installed. */
+/** Ignores ENOENT, because the lock file also lists packages for other platforms, which are not installed. */
 function ignoreMissing(error: unknown): void {
   if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
 }

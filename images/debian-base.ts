@@ -40,7 +40,7 @@ export async function writeDebianBase(archive: string, folder: string, foreign?:
     ...(await sources()),
   ]);
   const modes = ['--owner=0', '--group=0', '--mode=a+rX'];
-  // The engine rejects an archive that contains a folder twice.
+  // List only the new paths and not their parent directories, because the engine rejects an archive that contains a directory twice.
   const added = ['local/bin/node', 'local/bin/npm', 'local/lib/node_modules', 'sbin/policy-rc.d'];
   await run(['tar', '-rf', archive, ...modes, '-C', own, ...added.map((path) => `./usr/${path}`)]);
 }

@@ -12,5 +12,5 @@ if [ -f "$root/.cache/members/current/$1.js" ]; then
 elif [ -f "$root/dist/kubelab.js" ]; then main=$root/dist/kubelab.js
 else main=$root/packages/cli/src/main.ts
 fi
-# A static pod runs Node.js through a link with the name of its program, which is what "ps" shows.
+# In a static pod, KUBELAB_NODE is a link to Node.js that is named after the component, so that "ps" shows the component's name.
 exec "${KUBELAB_NODE:-node}" $heap --no-parallel-scavenge --v8-pool-size=1 --disable-warning=ExperimentalWarning --disable-warning=DEP0123 "$main" "$@"

@@ -39,6 +39,7 @@ await mkdir(join(target, 'steps'));
 for (const [folder] of [...isCurrent].filter(([, current]) => !current)) {
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
-  // A base image that includes the dependencies has no npm. Its members then run from source, and the lab has no dashboard.
+  // A base image that already includes the dependencies has no npm, so skip compiling. The components then run from source, and the lab has
+  // no dashboard.
   if (!existsSync(join(ROOT, 'node_modules'))) await writeFile(join(target, 'steps/compile'), '');
 }

@@ -14,7 +14,7 @@ const NOT_PLACES = new Set(['stored-for-others', 'unused-upstream']);
 const NOT_SETTINGS = new Set(['apiVersion', 'kind', 'metadata', 'status']);
 const SHARED_TYPES = ['ObjectMeta', 'DeleteOptions'];
 
-/** Enums whose values no component needs to name, with the reason. */
+/** Enum fields whose values do not have to appear in any component's code, each with the reason. */
 const UNNAMED_VALUES: Readonly<Record<string, string>> = {
   'ContainerPort.protocol': 'it is passed on to the packet filter or the runtime',
   'HTTPIngressPath.pathType': 'ImplementationSpecific means Prefix',
@@ -39,7 +39,7 @@ const gapsOf = (type: string, name: string): Gap[] =>
 const isTotal = ({ when, needsGate, isEventOnly }: Gap): boolean => !when && !needsGate && !isEventOnly;
 const valuesOf = (type: string, name: string): string[] => ENUMS[definitionOf(type).id]?.[name] ?? [];
 
-/** The fields that users can set, in the stored version of each kind. Nothing below a field that has no effect is included. */
+/** Returns the fields that users can set, in the storage version of each kind. Subfields of a field that has no effect are skipped. */
 function settableFields() {
   const found: { type: string; name: string; id: string; isSpec: boolean }[] = [];
   const types = new Set(
@@ -83,7 +83,7 @@ function wordsOf(place: string): ReadonlySet<string> {
 test('each field is either a known gap or listed with the component that implements it', () => {
   const missing = settable.filter(({ type, name, id, isSpec }) => {
     if (isSpec || places.has(id)) return false;
-    // If a field has two values and a gap covers one of them, the other one is the default and needs no implementation.
+    // If a field has only two possible values and one is listed as a known gap, the other is the default and needs no implementation.
     const hasTwoValues =
       definitionOf(type).fields.get(name)?.type === 'boolean' || valuesOf(type, name).length === 2;
     return !gapsOf(type, name).some((gap) => isTotal(gap) || hasTwoValues);
@@ -125,7 +125,7 @@ test("each component's code mentions every value of its enums, except for one fa
   const unnamed = listed.flatMap(({ place, type, name, id }) => {
     if (NOT_PLACES.has(place)) return [];
     const [pkg = ''] = place.split('/');
-    // The helpers of the API package serve several components.
+    // A field that is listed under the API package may be implemented in any component, so search them all.
     const sources = [...(pkg === 'api' ? [place, ...COMPONENTS] : [pkg]), 'api/helpers', 'api/selectors'].map(
       wordsOf,
     );

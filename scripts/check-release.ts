@@ -23,7 +23,7 @@ const { version } = packageFile;
 
 const git = async (...words: string[]) => (await runIn(ROOT, ['git', ...words])).trim();
 
-/** Gives each ConfigMap with the label `wants=secret` a Secret. It creates whatever is missing, so a crash does no harm. */
+/** A shell operator that creates a Secret for each ConfigMap with the label `wants=secret`. It is idempotent, so a crash does no harm. */
 const OPERATOR = `while :; do
   for name in $(kubectl get configmaps -l wants=secret -o 'jsonpath={.items[*].metadata.name}'); do
     kubectl get secret "$name" || kubectl create secret generic "$name"
@@ -119,7 +119,7 @@ assert.ok(!heading.includes('unreleased'), `CHANGELOG.md needs the heading "## $
 const url = `git+${pathToFileURL(ROOT).href}#${await git('rev-parse', 'HEAD')}`;
 
 checkInstallation('its archive', () => pack(ROOT), flags.driver);
-// The code is the same, so this installation does not need to be tested with containers.
+// The git URL installs the same code as the archive, so this installation is not tested with containers again.
 checkInstallation(
   'its git URL under the oldest supported Node.js',
   async (folder) => {

@@ -18,7 +18,7 @@ function rowsOf(page: string): string[][] {
 
 const numbersIn = (text = '') => (text.match(/\d+(?:[.,]\d+)*/g) ?? []).map(String);
 
-/** The result in the README's row whose title matches. */
+/** Returns the result column of the README table row whose title matches. */
 function quoted(title: RegExp): string {
   const [, result] = rowsOf('README.md').find(([first = '']) => title.test(first)) ?? [];
   assert.ok(result !== undefined, `the README has no row that matches ${title}`);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-/** Lists each released entry point of a package, followed by indented lines with the values that it exported. */
+/** The file lists each released entry point, followed by indented lines with the names that it exported. */
 const released = readFileSync(new URL('released-exports.txt', import.meta.url), 'utf8');
 
 for (const block of released.trim().split(/\n(?=\S)/)) {

@@ -65,7 +65,9 @@ async function runInOrder(lane: Lane, files: readonly string[]): Promise<void> {
   for (const file of files) await pipeline(report(lane, [file]), process.stdout, { end: false });
 }
 
-/** Prints the results of each process when it exits. `busy` counts as one of the jobs until it resolves. */
+/**
+ * Runs the batches in parallel, and prints the results of each process when it exits. One job slot stays reserved until `busy` resolves.
+ */
 async function runInParallel(
   lane: Lane,
   jobs: number,
@@ -96,7 +98,7 @@ async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
       return batch.some(occupiesCore) ? 'core' : 'other';
     },
   );
-  // The files that need the engine would only wait for each other, so one job runs them all.
+  // Test files that need the Docker engine cannot run concurrently, so a single job runs them all.
   const engineJob = runInParallel(lane, 1, engine);
   await runInParallel(lane, 1, core);
   await runInParallel(lane, jobs, other, engineJob);

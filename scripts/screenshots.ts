@@ -13,8 +13,8 @@ import { lessonsUnavailable } from '../tests/support/lessons.ts';
 
 /**
  * `npm run screenshots` makes the manual's pictures from labs of its own. With `board` or `lesson` after it, it makes only that part.
- * - `board`: a healthy cluster, the same ten seconds after a node was killed, and a recording of that lab. Hollow nodes are enough for it.
- * - `lesson`: a step beside the board. Its terminal needs a driver with containers.
+ * - `board`: a healthy cluster, that cluster ten seconds after a node was killed, and a recording. Hollow nodes are sufficient.
+ * - `lesson`: a lesson step next to the board. The lesson's terminal needs a driver with containers.
  */
 const TARGET = resolve(import.meta.dirname, '../docs/images');
 const RECORDING = resolve(import.meta.dirname, '../docs/node-death.html');

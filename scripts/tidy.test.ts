@@ -17,7 +17,9 @@ import {
 const ROOT = resolve(import.meta.dirname, '..');
 const PACKAGES = join(ROOT, 'packages');
 
-/** Imports only go down. Packages of one layer do not import each other, except that all others in layer 0 may import `component-base`. */
+/**
+ * The layer of each package. A package may only import from lower layers, except that packages in layer 0 may also import `component-base`.
+ */
 const LAYERS: Readonly<Record<string, number>> = {
   'component-base': 0,
   api: 1,
@@ -216,7 +218,7 @@ suite('tidy', () => {
   });
 
   test('every invariant in a README also appears in the code and in a test title', () => {
-    // Names of standards that have the same form as ids of invariants.
+    // Exclude names such as UTF-8, which look like invariant IDs.
     const standards = /^(UTF|SHA|CRC|HTTP|RFC|ISO|AES|ED)-/;
     const wrong: string[] = [];
     for (const pkg of DOCUMENTED) {
@@ -229,11 +231,11 @@ suite('tidy', () => {
       );
       const own = everything.filter(({ path }) => path.startsWith(`${pkg}/`));
       for (const id of ids) {
-        // An invariant over several members can only be asserted by a checker that sees all of them.
+        // Search all files except `.test.ts` files, because an invariant that spans several members can only be asserted in a test checker.
         const isAsserted = new RegExp(`\\b${id}\\b`);
         if (!own.some(({ path, text }) => !path.endsWith('.test.ts') && isAsserted.test(text)))
           wrong.push(`${pkg}: ${id} is not in the code`);
-        // A test title, including one in a table of cases, is recognized as a string in which words follow the invariant's ID.
+        // Any string in which words follow the invariant's ID counts as a test title. This also finds titles in tables of cases.
         const isTitle = new RegExp(`['"\`][^'"\`\\n]*\\b${id}\\b[^'"\`\\n]* [a-z]+`);
         if (!own.some(({ isTest, text }) => isTest && isTitle.test(text)))
           wrong.push(`${pkg}: ${id} is in no test's title`);

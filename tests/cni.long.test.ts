@@ -57,7 +57,7 @@ spec:
         - {name: config, hostPath: {path: /etc/cni/net.d, type: Directory}}
 `;
 
-/** `web-1` is bound to its node, and `web-2` waits for the scheduler. */
+/** The pod `web-1` is assigned to its node directly, while `web-2` has to be scheduled. */
 const APPLICATION = `
 apiVersion: v1
 kind: Pod

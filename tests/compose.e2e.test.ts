@@ -85,7 +85,10 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     const [command = '', ...args] = compose ?? [];
     return run(command, [...args, '-p', PROJECT, '-f', join(folder, 'docker-compose.yml'), ...words]);
   };
-  /** Runs `kubelab` in the project's folder, with a home that has no lab and without the variables that Compose was given. */
+  /**
+   * Runs `kubelab` in the project's folder, with a KUBELAB_HOME that contains no lab, and without the environment variables that were
+   * passed to Compose.
+   */
   const tryKubelab = (...words: string[]) =>
     execute(
       'env',

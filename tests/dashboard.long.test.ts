@@ -136,7 +136,7 @@ suite('the dashboard', {
     const annotations = { note: markup.repeat(20) };
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'hostile', annotations }, data };
     await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(map) });
-    // Its pods are unscheduled, so the board shows their full names.
+    // The pods of this Deployment cannot be scheduled, so the board shows their full names.
     const long = `a-workload-${'with-a-long-name-'.repeat(3)}x`;
     await lab.kubectlOk(['create', 'deployment', long, '--image=web:1', '--replicas=0']);
     await lab.kubectlOk(['set', 'resources', `deployment/${long}`, '--requests=cpu=64']);
@@ -226,7 +226,7 @@ suite('the dashboard', {
   });
 
   test('the dashboard stays smooth with 100 nodes and 2,000 pods, and uses at most 5 % of a core', async (t) => {
-    // The controller manager would notice that these nodes have no Leases.
+    // Kill the controller manager, which would otherwise notice that the fake nodes have no Leases.
     await lab.ok(['kill', 'controller-manager-1']);
     const all = await crowd(lab.kubeconfig, 100, 2000);
     await go('#/board');

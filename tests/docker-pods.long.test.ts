@@ -9,7 +9,7 @@ import type { Pod } from './support/objects.ts';
 
 /** Labs of containers whose control plane runs as pods, and their backups. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
-/** It is copied to the node, so it has to be a Linux program. */
+/** etcdctl is copied to the node, so the host's binary can only be used on Linux. */
 const etcdctl = process.platform === 'linux' ? await findProgram('etcdctl') : undefined;
 const SMALL = ['--driver', 'docker', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 

@@ -82,7 +82,7 @@ for (const { driver, family, policy, addresses } of cases) {
         assert.match(podIps[index] ?? '', addresses[index] ?? /never/);
         assert.ok(names.includes(address), names);
         const ask = `printf 'GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n' | nc -w 3 ${address} 80 | tail -1`;
-        // Both endpoints must respond, so one response comes from the other node.
+        // Wait until both endpoints have responded, which proves that a request reached the other node.
         const isComplete = async () => {
           const answers = await inPod(`for i in $(seq 20); do ${ask}; done`);
           return new Set(answers.match(/^web-\S+/gm)).size === 2;

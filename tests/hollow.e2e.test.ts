@@ -122,7 +122,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
     },
     async () => {
-      // A learner may apply what is printed, and change it.
+      // A learner may apply the output of `demo --print` and then modify the objects.
       await lab.kubectlOk(['apply', '-f', '-'], { input: await lab.ok(['demo', '--print']) });
       await lab.kubectlOk(['scale', '-n', 'kubelab-demo', 'deployment/front', '--replicas=0']);
       const said = await lab.ok(['demo']);
@@ -325,7 +325,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
           );
           return ready.length === 6;
         },
-        // Components were killed earlier, after which the controller manager gives silent nodes more time.
+        // The timeout is long because earlier tests killed components, which makes the controller manager extend the nodes' grace period.
         90_000,
       );
       assert.deepEqual(
@@ -366,7 +366,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
         const { role } = (await member('etcd-2')) ?? {};
         return role === 'follower' || role === 'leader';
       });
-      // With two of three members left, nothing could be written if etcd-2 did not vote.
+      // With etcd-1 down, writes only succeed if etcd-2 is a voting member again.
       await lab.ok(['kill', 'etcd-1']);
       await eventually(
         'one of the two is the leader',

@@ -16,7 +16,9 @@ function runPod(name: string, image: string, node: string): string {
   return `kubectl run ${name} --image ${image} --image-pull-policy Never --overrides '${spec}'`;
 }
 
-/** The pod `here` reaches the Service `all` by name exactly when CoreDNS has pods, and a new Service only with kube-proxy. */
+/**
+ * Checks that the pod `here` can reach the Service `all` by name only while CoreDNS has pods, and a new Service only while kube-proxy runs.
+ */
 async function checkAddons(caller: KindCaller, control: string, lab: string): Promise<void> {
   const system = (line: string) => caller.output(`k() { kubectl -n kube-system "$@"; }; ${line}`);
   const get = (host: string) => `timeout 3 wget -qO- http://${host}:8080/cgi-bin/who`;

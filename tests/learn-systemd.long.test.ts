@@ -16,7 +16,7 @@ suite('the lessons that need systemd', { skip: withoutTool('crictl') || (await r
     await stopEngine();
   });
 
-  // In reverse order, the other lessons also show that a reset undoes a restore of etcd.
+  // Run the lessons in reverse order, so that the lessons after the etcd restore also verify that a reset undoes it.
   for (const lesson of COURSE.filter(needsSystemd).toReversed()) testLesson(lab, lesson, 'docker');
 
   test("a lesson's commands have the same restrictions in its terminal, over SSH and in its own units", async () => {

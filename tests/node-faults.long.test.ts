@@ -174,7 +174,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
     test("a pod runs again after its container's shim is killed", async () => {
       const before = await containers('steady');
       const first = before.find((line) => line.startsWith('k8s_web')) ?? '';
-      // containerd has one shim for each pod, which has the id of its sandbox.
+      // containerd runs one shim per pod, and the shim's command line contains the ID of the pod's sandbox.
       const sandbox = before.find((line) => line.startsWith(`k8s_POD_${first.split('_')[2]}_`));
       const owner = runtime === 'containerd' ? sandbox : first;
       await kill(`-id ${owner?.split(' ')[1]}`);

@@ -143,7 +143,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await ip(`-n ${MACHINE} route add ${subnet} via ${HERE}`);
     await eventually('this machine reaches both', async () => (await reaches()).every(Boolean), 60_000);
     assert.deepEqual(await reaches(...neighbour), [false, false]);
-    // With an exception in the lab's rules the same requests succeed, which proves that those rules blocked them.
+    // Add an exception to the lab's firewall rules. The same requests then succeed, which proves that those rules blocked them.
     const chain = `ip kubelab_${lab.name.replaceAll('-', '_')} inbound`;
     assert.equal((await execute('nft', [`insert rule ${chain} iifname "${CABLE}" return`])).code, 0);
     await eventually('it reaches both', async () => (await reaches(...neighbour)).every(Boolean), 60_000);

@@ -10,7 +10,7 @@ import { startEnvtest } from './support/envtest.ts';
 import { install, pack, runIn } from './support/package.ts';
 import { readRecording } from './support/recording.ts';
 
-// `npm pack` builds into the checkout's `dist`.
+// Wait for other tests that build the package, because `npm pack` writes to the checkout's `dist`.
 await waitForTurn('built package');
 
 suite('the installed package', { timeout: 600_000 }, () => {

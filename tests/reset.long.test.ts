@@ -28,7 +28,7 @@ test(`a reset restores the saved objects after each of ${ROUNDS} rounds of rando
       ...some(OF_MEMBERS, [0, 0, 1]),
     ];
     const what = `in round ${round} of SEED=${SEED}: ${damages.map(([name]) => name).join(', ')}`;
-    // One kind of damage may remove the object that the next one needs. Only the first always runs against the saved state.
+    // Ignore errors from all but the first damage step, because an earlier step may have removed an object that a later one needs.
     for (const [index, [, damage]] of damages.entries())
       await (index === 0 ? damage(lab, pick) : damage(lab, pick).catch(String));
     const { code, stderr } = await lab.kubelab(['reset', 'shop'], { timeoutMs: 2 * WAIT_MS });

@@ -52,7 +52,7 @@ const NETWORK = 'no-nftables no-xt-comment no-br-netfilter';
 const ALL = `threaded-cgroup read-only-cgroups ${NETWORK} user-namespace overlay-root`;
 const ALL_ROWS = ['cgroups', 'userns', 'overlay', 'modules', 'netfilter'];
 
-/** The conditions, the command, the rows of `doctor` that warn, and what the start says. */
+/** Each case lists the sandbox conditions, the command, the `doctor` rows that show a warning, and the expected startup message. */
 const REAL: readonly (readonly [string, 'up' | 'kind', readonly string[], RegExp | undefined])[] = [
   ['no-memory-v1', 'up', ['cgroups'], /memory limits are not enforced.*memory cgroup controller/],
   ['no-controllers-v2', 'kind', ['cgroups'], /CPU requests and limits are not.*\n.*memory limits are not/],

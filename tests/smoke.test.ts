@@ -239,7 +239,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await lab.kubectlOk(['scale', 'deployment/web', '--replicas=1']);
     const bar = page.getByLabel('Point in time');
     const end = Number(await bar.getAttribute('max'));
-    // Three seconds before the pods were deleted, because the time bar has steps of whole seconds.
+    // Go back to three seconds before the pods were deleted. The margin is needed because the time bar moves in whole seconds.
     const secondsAgo = Math.ceil((performance.now() - scaledMs) / 1000) + 3;
     await bar.fill(String(end - 1000 * secondsAgo));
     const shown = await page.locator('.time-shown small').innerText();
@@ -278,7 +278,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
       await page.getByText(answer).waitFor();
     }
     assert.match(await lab.ok(['saves']), /^by-page /m);
-    // The time bar has steps of whole seconds, and finds a moment by the nodes' Leases.
+    // Leave a gap of four seconds after the save, because the time bar moves in whole seconds and derives times from the nodes' Leases.
     await delay(Math.max(0, savedMs + 4000 - Date.now()));
     await lab.kubectlOk(['delete', 'deployment/web']);
     await page.click('text=Live');

@@ -180,7 +180,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
       return stdout.trim();
     };
     const container = `${lab.name}-node-2`;
-    // The engine sorts a container's networks by name, so this one tends to become eth0.
+    // The engine sorts a container's networks by name, so a network whose name starts with `a-` tends to become eth0.
     const other = `a-${lab.name}`;
     await docker('network', 'create', other);
     t.after(async () => {
@@ -211,7 +211,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     );
     await eventually('the object is back', () => kubectl('get configmap restored'), 120_000, 1000);
     await lab.ok(['stop']);
-    // Other flags give each node a new container.
+    // Running `up` with different flags recreates each node's container.
     const { code, stderr } = await lab.kubelab(['up', '--proxy-mode', 'userspace'], SLOW);
     assert.equal(code, 0, stderr);
     assert.match(stderr, /the manifest of scheduler-1 is missing on node-1/);

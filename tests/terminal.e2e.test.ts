@@ -27,7 +27,9 @@ let user: TestUser;
 /** What `up`, `open` and `token` have printed, for later steps. */
 const seen = { registry: '', page: '', join: '' };
 
-/** Types a line, in which `lab` stands for the command on this lab, and returns what the terminal shows. */
+/**
+ * Types a command line and returns the terminal's output. In the line, `lab` is a shell function that runs `./kubelab` on this test's lab.
+ */
 async function typed(line: string, expected: RegExp, input?: string): Promise<string> {
   const lab = `lab() { verb=$1; shift; ./kubelab "$verb" --name ${LAB} "$@"; }`;
   const shown = must(
@@ -129,7 +131,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   stop: () => typed('lab stop scheduler-1', /stopped/),
   start: () => typed('lab start scheduler-1', /started/),
   async cut() {
-    // The dashboard writes the first marker file for a cut, and the command writes the next one.
+    // Both the dashboard and the CLI write marker files when they disconnect a member, so use the dashboard first and then the CLI.
     await checkControl(seen.page, 'scheduler-1');
     await typed('lab cut node-1 && lab status', /node-1.*cut off/);
   },

@@ -22,7 +22,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
   const env = { KUBELAB_HOME: lab.home };
   let rows = '';
 
-  /** The state is one word, kept both in an object and in a volume. */
+  /** Writes the test's state, a single word, to both a ConfigMap and a volume. */
   const work = async (word: string) => {
     await lab.ask('PATCH', `${CORE}/configmaps/state`, { data: { word } });
     await writeFile(rows, word);
@@ -289,7 +289,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
       spawnSync('git', ['-C', ROOT, 'cat-file', '-e', RELEASED]).status !== 0 &&
       `this clone lacks ${RELEASED}`,
   }, async () => {
-    // That version's own packages, with today's dependencies.
+    // Extract the packages of the released version, and link the current dependencies into them.
     const old = join(lab.home, 'released');
     await mkdir(join(old, 'node_modules'), { recursive: true });
     const checkout = `git -C "$1" archive "$2" packages package.json | tar -x

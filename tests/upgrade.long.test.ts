@@ -62,7 +62,10 @@ const inKeeper = (kubectl: Kubectl, script: string) =>
 const uidOfClaim = (kubectl: Kubectl) =>
   kubectl(['get', 'pvc', 'data-keeper-0', '-o=jsonpath={.metadata.uid}']);
 
-/** Creates an object, a claim and a file in it. Returns a check that they all still exist, on a node with the current Docker. */
+/**
+ * Creates an object, a claim, and a file in the claim's volume. Returns a function that checks that all three still exist and that the node
+ * runs the current Docker.
+ */
 async function fill(kubectl: Kubectl): Promise<() => Promise<void>> {
   await eventually(
     'the API accepts objects',
@@ -140,7 +143,7 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
     t.after(() => compose('down', '--volumes'));
     await run('npm', ['--prefix', old, 'run', 'images']);
     await compose('up', '--detach');
-    // After this, the image exists only on the nodes.
+    // Load the test image only temporarily. After `docker rmi` below, it exists only on the nodes.
     await run('docker', ['load', '--input', archive]);
     const check = await fill(kubectlOf(join(old, 'lab/kubeconfig')));
     await run('docker', ['rmi', TEST_IMAGE]);

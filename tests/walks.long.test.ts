@@ -244,7 +244,7 @@ suite('tutorials from the Kubernetes documentation', { skip: unavailable(), time
       sent.on('timeout', () => sent.destroy(new Error('no answer'))).on('error', reject);
       sent.end(text === undefined ? '' : `text=${text}`);
     });
-  /** A request that was processed but not answered is repeated, so a word may appear twice. */
+  /** Removes duplicate words. They can occur because a request that was processed but not answered is retried. */
   const wordsOf = (page: string) => [...new Set(page.split(' '))].join(' ');
   const shows = (host: string, text: string) =>
     eventually(

@@ -2,10 +2,10 @@ import type { Plane } from './plane.ts';
 import { byWorkers, cpuMs, createPod, megabytes, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
 import { type Format, FORMATS, type Wire } from './wire.ts';
 
-/** The maximum number of requests for a row that measures requests for single pods. */
+/** The maximum number of requests to send when measuring an operation on a single pod. */
 const REQUESTS_MAX = 1000;
 const LISTS = 20;
-/** The number of changes to send, by the number of watchers. */
+/** Maps the number of watchers to the number of changes to send. */
 const CHANGES = { 1: 200, 1000: 20 } as const;
 
 const MERGE = { 'content-type': 'application/strategic-merge-patch+json' };

@@ -38,7 +38,7 @@ export async function cpuMs(plane: Plane, parts: readonly Part[]): Promise<numbe
   return sum(await Promise.all(plane.pidsOf(parts).map(cpuNanoseconds))) / 1e6;
 }
 
-/** The CPU time that the components have used once they are idle again, which includes any deferred work. */
+/** Waits until the components are idle and returns their total CPU time, so that deferred work is included. */
 export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promise<number> {
   let usedMs = await cpuMs(plane, parts);
   for (let i = 0, beforeMs = -Infinity; usedMs - beforeMs > QUIET_CPU_MS && i < QUIET_TRIES_MAX; i++) {

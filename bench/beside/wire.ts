@@ -58,8 +58,8 @@ export class Wire {
   }
 
   /**
-   * Resolves when a watch has delivered `count` objects. If `deletedAfter` is set, only deletions after that resourceVersion count.
-   * Upstream's server closes a watch during a burst of events, so this resumes it.
+   * Resolves when a watch has delivered `count` objects. If `deletedAfter` is set, only deletions after that resourceVersion count. The
+   * watch is resumed whenever it ends, because upstream's server closes watches during a burst of events.
    */
   async untilObjects(path: string, count: number, deletedAfter?: string): Promise<void> {
     const seen = new Set<string>();
@@ -101,7 +101,7 @@ export class Wire {
     const settings = { initialWindowSize: STREAM_WINDOW_BYTES };
     const session = connect(this.#server, { ...this.#identity, settings, maxSessionMemory: 1024 });
     session.once('connect', () => session.setLocalWindowSize(CONNECTION_WINDOW_BYTES));
-    // The session's streams report the error.
+    // Ignore the session's error, because each of its streams reports the error too.
     session.on('error', () => undefined);
     session.setTimeout(SILENCE_MS, () => session.destroy());
     this.#sessions.set(index, session);

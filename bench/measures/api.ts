@@ -11,7 +11,7 @@ import { TEMPLATE } from '../support/pod-template.ts';
 const PODS = 1000;
 const WARM_UP = 1000;
 const LISTS = 50;
-/** Each result is the median of this many chunks, because some chunks include the server's periodic work. */
+/** Requests are measured in this many batches, and the median is reported, because the server's periodic work slows some batches. */
 const CHUNKS = 10;
 const DEFINITIONS = 1000;
 const CUSTOM_OBJECTS = 10_000;

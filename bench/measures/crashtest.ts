@@ -5,7 +5,10 @@ import * as support from '../../tests/crashtest/support.ts';
 import type { Measure } from '../core/measure.ts';
 import { median } from '../core/stats.ts';
 
-/** The time includes the operator's start and the workload, so it is an upper limit for the overhead. */
+/**
+ * Measures the duration of one crashtest trial. This overestimates crashtest's overhead, because it includes starting the operator and
+ * running the workload.
+ */
 export const crashtest: Measure = {
   name: 'crashtest',
   summary: 'a trial of kubelab crashtest with a minimal operator, from the reset to the verdict',

@@ -20,7 +20,7 @@ const WAIT_MS = 120_000;
 const KEPT_S = 3;
 /** etcd keeps up to 12 MiB of recent entries in memory until the next checkpoint, so checkpoints are made more frequent too. */
 const KEPT_ENTRIES = 200;
-/** V8 compiles and discards code all the time. */
+/** Memory changes of this size are noise, because V8 constantly compiles and discards code. */
 const NOISE_MB = 2;
 
 type Heaps = ReadonlyMap<string, number>;

@@ -12,7 +12,10 @@ const SETTLE_S = 10;
 const WINDOW_S = 20;
 const UP_MS = 300_000;
 
-/** Times `kubelab up --light` and a start of etcd and kube-apiserver, alternately. Then measures many idle light labs. */
+/**
+ * Compares the startup time of `kubelab up --light` with that of upstream's etcd and kube-apiserver, in alternating runs. Then measures the
+ * cost of many idle light labs.
+ */
 export const light: Measure = {
   name: 'light',
   summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle labs`,

@@ -43,7 +43,7 @@ export const ready: Measure = {
   },
 };
 
-/** The last line of a command's output says why it failed. */
+/** Returns the last line of a command's output, which usually says why the command failed. */
 function lastLine(text: string): string {
   return text.trim().split('\n').at(-1) ?? '';
 }
@@ -76,7 +76,10 @@ async function rounds(
   return { seconds, cpu };
 }
 
-/** The total CPU time of all cores so far. Startup also uses CPU in engines, in the kernel and in processes that have exited. */
+/**
+ * The total CPU time of all cores so far. The whole machine is measured, because starting a lab also uses CPU in container engines, in the
+ * kernel and in processes that have since exited.
+ */
 function busySeconds(): number {
   return sum(cpus().map(({ times }) => times.user + times.nice + times.sys + times.irq)) / 1000;
 }

@@ -7,7 +7,9 @@ import { type DriverName, realDriver } from '../support/drivers.ts';
 
 const ROUNDS = 5;
 const PODS = 50;
-/** The number of pods to delete. The Deployment replaces them, so twice as many pods differ from the save. */
+/**
+ * The number of pods to delete. The Deployment replaces them, so the reset has to restore this many pods and delete as many replacements.
+ */
 const REPLACED = 5;
 const READY_MS = 180_000;
 

@@ -26,7 +26,7 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
     const samples: number[] = [];
     for (let round = 0; round <= ROUNDS; round++) {
       const { tookMs } = await startPods(client, pods, [`single-${round}`], image);
-      // The first pod is not counted, because it also creates what all pods share.
+      // The first pod is not counted, because its startup includes one-time setup.
       if (round > 0) samples.push(tookMs);
     }
     await removeAll(client, pods);

@@ -47,7 +47,7 @@ class RuleWatch {
     }
   }
 
-  /** Resolves with the time at which the last node had a rule with this address. */
+  /** Waits until every node has a rule with this address, and returns the time at which the last node added it. */
   reached(address: string): Promise<number> {
     return eventually(`every node has a rule with ${address}`, () => {
       const times = this.#seen.get(address);

@@ -3,7 +3,7 @@ import { findBusybox } from '../../tests/support/test-image.ts';
 
 export type DriverName = 'docker' | 'netns' | 'hollow';
 
-/** Every driver, with the reason why it cannot be measured here, or undefined if it can. */
+/** Maps each driver to the reason why it does not work on this machine, or to undefined if it works. */
 export async function driversHere(): Promise<Map<DriverName, string | undefined>> {
   const [netns, docker] = [await probeNetns(), await probeDocker()];
   return new Map<DriverName, string | undefined>([

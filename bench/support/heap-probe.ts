@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /**
- * The `growth` benchmark loads this file into each process of a lab. On SIGWINCH, which other processes ignore, it runs the garbage
- * collector and writes the number of bytes in use to a file. The resident size would also count garbage and free heap space.
+ * The `growth` benchmark loads this file into each process of a lab. On SIGWINCH, it runs the garbage collector and writes the number of
+ * bytes in use to a file. (Processes without this file ignore the signal.) RSS is not used, because it also counts garbage and free heap
+ * space.
  */
 async function report(folder: string): Promise<void> {
   // Buffers are only freed after the collection that finds them unreachable.

@@ -37,7 +37,7 @@ export class PodCopier {
     return new PodCopier(cri, await configOf('PodSandboxStatus'), await configOf('ContainerStatus'));
   }
 
-  /** Makes the three calls that every pod needs. The copy has no labels, so that the kubelet ignores it. */
+  /** Starts one copy of the pod, using the three CRI calls that every pod needs. The copy has no labels, so that the kubelet ignores it. */
   async start(name: string): Promise<void> {
     const { linux } = this.#sandbox;
     const sandboxConfig = {

@@ -64,7 +64,7 @@ export class PodWatch {
     return reached.promise.finally(() => clearTimeout(timer));
   }
 
-  /** Resolves with the time (monotonic ms) of the first event after which `holds` is true, or at once if it is true already. */
+  /** Waits until the predicate `holds` returns true, checking now and after each event. Resolves with that time, in monotonic ms. */
   until(what: string, holds: (pods: WatchedPod[]) => boolean, timeoutMs = 60_000): Promise<number> {
     return new Promise((resolve, reject) => {
       const check = () => {

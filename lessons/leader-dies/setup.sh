@@ -1,3 +1,3 @@
 #!/bin/bash
-# The checks compare with the term in which the lesson began.
+# Record the current Raft term, so that the checks can detect a later election.
 kubelab status --json | jq '[.members[].term] | max' > /var/tmp/first-term

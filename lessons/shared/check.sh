@@ -6,7 +6,7 @@ fail() {
   exit 1
 }
 
-# unapplied FILE PATTERN: prints a further sentence for "fail" if the learner's file has what the cluster lacks.
+# unapplied FILE PATTERN: if FILE matches PATTERN, prints a reminder to apply the file. Append it to a "fail" message.
 unapplied() {
   ! grep -qsE "$2" "$1" || echo " You have edited $1, but the change takes effect only after you apply the file with kubectl."
 }
@@ -26,7 +26,7 @@ live_pods() {
   kubectl get pods --request-timeout=5s -o json "$@" | jq '[.items[] | select(.metadata.deletionTimestamp == null)]'
 }
 
-# Succeeds if all replicas of this Deployment have its present template, and are ready.
+# Succeeds if all replicas of this Deployment use the current Pod template and are ready.
 rolled_out() {
   kubectl rollout status "deployment/$1" --request-timeout=5s --watch=false | grep -q successfully
 }

@@ -8,7 +8,7 @@ export interface CaseResult {
   readonly message?: string | undefined;
 }
 
-/** The reason for a known failure, found by a part of the case's name. */
+/** The reason for a known failure. `case` is a substring of the test case's name. */
 export interface KnownReason {
   readonly case: string;
   readonly reason: string;
@@ -24,7 +24,10 @@ function unescape(text: string): string {
   );
 }
 
-/** Each report lists all cases, and marks those that its filter excluded as skipped without a reason. A rerun never hides a failure. */
+/**
+ * Merges the reports of a run. Each report lists all cases, so cases that its filter excluded (skipped without a reason) are ignored. A
+ * failed case stays failed even if a rerun passes.
+ */
 export function mergeReports(reports: readonly string[]): CaseResult[] {
   const cases = new Map<string, CaseResult>();
   for (const report of reports) {

@@ -4,8 +4,8 @@
  *
  *   node scripts/generate-api/main.ts [folder with swagger-v1.35.json] [folder with upstream's generated.proto files]
  *
- * The second folder holds those of the repositories api, apimachinery, apiextensions-apiserver and kube-aggregator.
- * The enums are read from the Go files beside them. Without it the tables of protobuf's field numbers and of enums stay as they are.
+ * The second folder holds the proto files of the repositories api, apimachinery, apiextensions-apiserver and kube-aggregator.
+ * Enums are read from the Go files next to them. If that folder is omitted, the protobuf and enum tables are left unchanged.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -28,7 +28,7 @@ async function main(argv: readonly string[]): Promise<void> {
   const swagger = JSON.parse(await readFile(path.join(folder, 'swagger-v1.35.json'), 'utf8')) as Swagger;
   const protoFolder = argv[1] ?? process.env['KUBELAB_API_PROTO'];
 
-  // 2. Find out what kubelab serves, and which definitions that needs.
+  // 2. Determine which resources kubelab serves, and which definitions they need.
   const resources = readResources(swagger);
   const idOf = definitionsByKind(swagger);
   const kindIds = resources.map((r) => mustHave(idOf, r));

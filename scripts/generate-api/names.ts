@@ -1,7 +1,7 @@
 /**
- * Short names for definitions: the last segment of `io.k8s.api.core.v1.Pod`. If several reachable definitions have the same one, a stable
- * kind keeps the plain name, then core, meta and rbac in this order. The others get their group and version as a prefix
- * (`DiscoveryV1EndpointPort`).
+ * Assigns each definition a short name, such as `Pod` for `io.k8s.api.core.v1.Pod`. If several reachable definitions have the same short
+ * name, one keeps it: stable kinds take priority, then the groups core, meta and rbac in that order. The others are prefixed with their
+ * group and version (`DiscoveryV1EndpointPort`).
  */
 export function shortNames(definitions: readonly string[], kinds: ReadonlySet<string>): Map<string, string> {
   const names = new Map<string, string>();

@@ -86,7 +86,7 @@ function jsonName(
   return isMessage && INLINED.has(field) ? '' : undefined;
 }
 
-/** The fields of messages that are embedded structs in Go. */
+/** Protobuf fields that correspond to embedded structs in Go, and are therefore inlined in JSON. */
 const INLINED = new Set([
   'deviceConfiguration',
   'ephemeralContainerCommon',

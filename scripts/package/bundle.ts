@@ -5,8 +5,7 @@ import { COMPONENTS, sourceOf } from '../../packages/lab/src/self.ts';
 import { builtinsOnDemand, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-start.ts';
 
 /**
- * Bundles the sources into one JavaScript file for each process, for the command and for the library, with their common code in further
- * files.
+ * Bundles the sources into one JavaScript file per process, one for the CLI and one for the library. Common code goes into shared chunks.
  */
 const ROOT = resolve(import.meta.dirname, '../..');
 const CLI = join(ROOT, 'packages/cli/src');
@@ -93,8 +92,8 @@ function entryFiles({ command, siblings }: BundleOptions): Plugin {
 }
 
 /**
- * Sources locate other files (protocol descriptions, scripts, pages) relative to themselves. These files are at the same places in the
- * package, so each bundled module keeps the location of its source.
+ * Rewrites `import.meta` so that each bundled module reports the location of its source file. Sources use it to find other files (proto
+ * files, scripts, pages), which have the same paths in the package.
  */
 function places(target: string): Plugin {
   return {

@@ -20,7 +20,7 @@ if (sourcesHash() !== name) {
   await rm(own, { recursive: true });
   throw new Error('the sources were changed while they were bundled');
 }
-// Another lab may have built the same sources at the same time.
+// If the rename fails, another lab has bundled the same sources concurrently, so discard this copy.
 await rename(own, target).catch(() => rm(own, { recursive: true }));
 await symlink(name, `${own}.link`);
 await rename(`${own}.link`, join(BUNDLES, 'current'));

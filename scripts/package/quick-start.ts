@@ -35,10 +35,14 @@ export const tablesAsFiles: Plugin = {
   },
 };
 
-/** Importing a built-in module reads all of its exports, and some of those exports make Node.js load further modules. */
+/**
+ * Loads built-in modules with `getBuiltinModule`. An `import` would read all of a module's exports, and some of those make Node.js load
+ * further modules.
+ */
 export const builtinsOnDemand: Plugin = {
   name: 'builtins-on-demand',
-  // The library runs in the user's Node, which may be too old to have `getBuiltinModule`. It shares one module with the commands.
+  // Skip the library, and the one module that it shares with the CLI. They run in the user's Node.js, which may be too old to have
+  // `getBuiltinModule`.
   renderChunk: (code, { fileName, moduleIds }) =>
     fileName === 'index.js' || moduleIds.some((id) => id.endsWith('/cli/src/user-folders.ts'))
       ? null

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 
 const LINGER_MS = 5000;
 
-// No test starts while a later file is still loading, which would disturb its timing.
+// Delay all tests until every file is loaded, because loading a file would disturb the timing of a running test.
 const loaded = Promise.withResolvers<void>();
 before(() => loaded.promise);
 for (const file of process.argv.slice(2)) await import(pathToFileURL(file).href);

@@ -6,18 +6,18 @@ import { ROOT } from './lanes.ts';
 import type { Summary } from './summary.ts';
 
 export interface ProcessOptions {
-  /** The process is stopped after this time, and has failed. */
+  /** The timeout after which the process is stopped and reported as failed. */
   readonly limitMs: number;
   /** Whether the files are loaded by `batch.ts`. Otherwise there is only one. */
   readonly isBatch: boolean;
-  /** Whether a file with tests for two lanes declares its long tests instead of its quick ones. */
+  /** If true, a file that has both quick and long tests runs its long tests instead of its quick ones. */
   readonly isThorough?: boolean;
   /** Selects tests by their titles. */
   readonly pattern?: string | undefined;
 }
 
 const BATCH = join(import.meta.dirname, 'batch.ts');
-/** Node's totals, which `Summary` replaces. */
+/** Matches the totals that Node's test runner prints. They are dropped, because `Summary` prints its own. */
 const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 /** How long a process may take to exit after it has sent all its results. Node.js can deadlock there (nodejs/node#54918). */
 const EXIT_MS = { batch: 3000, file: 60_000 };
@@ -72,7 +72,7 @@ async function* count(name: string, summary: Summary, events: AsyncIterable<Test
     const file = declaredIn.endsWith('.test.ts') ? declaredIn : name;
     if (type === 'test:diagnostic' && TOTAL.test(data.message)) continue;
     if (type === 'test:summary' && declaredIn !== '') summary.time(name, data.duration_ms);
-    // A suite whose hook fails has no failed test of its own.
+    // Record failed suites too, because a failing hook fails its suite without failing any test.
     if (type === 'test:fail' && Reflect.get(data.details.error, 'failureType') !== 'subtestsFailed')
       summary.fail(file, `${data.name}: ${abbreviate(data.details.error.message)}`);
     if (type === 'test:pass' && data.skip !== undefined)

@@ -3,7 +3,10 @@ import type { SourceFile } from './source-files.ts';
 /** The packages that deal with labs. In the Kubernetes components, "driver", "upstream" and "hollow" mean other things. */
 const LAB_PACKAGES = ['lab', 'supervisor', 'node', 'images', 'cli', 'learn', 'dashboard'];
 
-/** The code that has to know the modes: it turns flags and configuration files into a plan and its description, or it is a driver. */
+/**
+ * The files that may check a lab's mode: the drivers, and the code that turns flags and configuration files into a plan and its
+ * description.
+ */
 const RESOLVERS = [
   /^packages\/lab\/src\/core\/(description|planning|shared-processes|upstream|control-plane-pods)\.ts$/,
   /^packages\/lab\/src\/(drivers|compose)\//,
@@ -13,7 +16,7 @@ const RESOLVERS = [
 
 const DRIVER = "'(?:docker|netns|hollow|compose)'";
 
-/** Tests of the driver or a mode. Printing the driver's name or passing it on is not a test. */
+/** Patterns for code that branches on the driver or a mode. Code that only prints the driver's name or passes it on does not match. */
 const MODE_TESTS = [
   new RegExp(`[=!]== ${DRIVER}|case ${DRIVER}`),
   /\b[dD]river(\.name)? [=!]== (?!undefined)|[=!]== [\w.?]*\bdriver\b/,

@@ -33,7 +33,7 @@ function wayBack(start: string, imports: ReadonlyMap<string, readonly string[]>)
   return undefined;
 }
 
-/** Literals that are spread directly. A literal that is filtered, mapped or indexed first is allowed. */
+/** Finds array and object literals that are spread directly. A literal that is filtered, mapped or indexed first is allowed. */
 export function spreadsOfLiterals(files: readonly SourceFile[]): string[] {
   return files.flatMap(({ path, text }) =>
     [...text.matchAll(/(?<=[\s([{])\.\.\.[[{]/g)]
@@ -70,8 +70,8 @@ const ONLY_RUNS_MEMBER =
   /^export (async )?function main\(argv[^{]*\{ (return|await) runComponent\(\w+, argv\); \} if \(import\.meta\.main\)[^;]*;$/;
 
 /**
- * A file that calls `runComponent` does nothing else. The exception is a line under a comment which says why it concerns the whole
- * process.
+ * Finds files that call `runComponent` and also contain other code. A line is exempt if the comment above it explains why it affects the
+ * whole process.
  */
 export function mainsThatDoMore(files: readonly SourceFile[]): string[] {
   return files

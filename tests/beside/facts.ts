@@ -14,7 +14,7 @@ const CHOSEN: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g, '<time>'],
   [/\b10(\.\d+){3}\b/g, '<ip>'],
   [/-\d{8}\b/g, '-<minute>'],
-  // The letters and digits of generated names and of hashes of templates.
+  // Matches the random suffixes of generated names, and pod template hashes.
   [/(?<=^|[-=])[bcdfghjklmnpqrstvwxz2456789]{5,10}\b/g, '*'],
 ];
 

@@ -1,4 +1,4 @@
-/** The resources that scenarios use, by the path of their group. Those after the semicolon have no namespace. */
+/** The resources that scenarios use, keyed by the path of their API group. Resources after the semicolon are cluster-scoped. */
 const GROUPS: Readonly<Record<string, string>> = {
   '/api/v1':
     'pods services endpoints configmaps secrets serviceaccounts events resourcequotas limitranges replicationcontrollers ' +

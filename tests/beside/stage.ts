@@ -33,7 +33,10 @@ export class Stage {
     await this.until('configmaps/kube-root-ca.crt', 'metadata.name', 'kube-root-ca.crt');
   }
 
-  /** Compares which kinds of events there were, then deletes the namespace. Both clusters have the same kubelet, whose events are left out. */
+  /**
+   * Compares the kinds of events on both clusters, then deletes the namespace. Kubelet events are ignored, because both clusters run the
+   * same kubelet.
+   */
   async close(): Promise<void> {
     await this.#settle('events', async (cluster) => {
       const facts = (await this.#items(cluster, 'events')).map(factsOf);
@@ -133,7 +136,10 @@ export class Stage {
     );
   }
 
-  /** Waits until a field has this value on both clusters. The number of a list's items is its field `count`, the HTTP status is `code`. */
+  /**
+   * Waits until a field has this value on both clusters. Two extra fields are available: `count` (the number of items in a list) and `code`
+   * (the HTTP status).
+   */
   async until(target: string, path: string, value: string | number | undefined): Promise<void> {
     await this.#both((cluster) =>
       eventually(

@@ -9,7 +9,7 @@ export interface Review {
   readonly [field: string]: unknown;
 }
 
-/** The `response` of a review for its `request`, by the path of the webhook. */
+/** Webhook handlers, keyed by path. Each takes the `request` of a review and returns its `response`. */
 export type Hooks = Readonly<Record<string, (request: Review) => object>>;
 
 /** Serves webhooks on loopback to both clusters. Any other path is answered with 500. */

@@ -196,7 +196,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
 
   test('a change that a slow timer would also cause without the fault is not reported as a symptom', async (t) => {
     const folder = await scratch(t);
-    // The pod takes longer to become ready than a run without faults lasts, but is ready before the operator has finished its slow restart.
+    // The readiness delay is longer than a run without faults, but shorter than the operator's slow restart.
     const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 9 };
     const overrides = { spec: { containers: [{ name: 'slow', image: 'slow', readinessProbe }] } };
     const file = {
@@ -231,7 +231,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
   });
 
   test('a pause in the workload does not explain away a symptom that appeared once', async (t) => {
-    // The fifth start is the restart in the first trial.
+    // The operator misbehaves only on its fifth start, which is its restart in the first trial.
     const flaky =
       'echo >> "$TMPDIR/starts"; test $(wc -l < "$TMPDIR/starts") -ne 5 || kubectl create configmap once; exec "$@"';
     const workload = `--workload=${CREATE} && sleep 3 && kubectl label configmap db tier=gold`;

@@ -1,8 +1,8 @@
 /**
  * A small operator for the tests of `crashtest`. Its argument names the bug to plant; without one it is correct.
  *
- * Each ConfigMap with the label `database` gets two Secrets. With `backups` in its data it also gets that many backup ServiceAccounts, which have
- * generated names, and a volume, which a finalizer removes.
+ * The operator creates two Secrets for each ConfigMap with the label `database`. If the data has a `backups` count, it also creates that
+ * many backup ServiceAccounts with generated names, and a volume that is removed by a finalizer.
  */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -105,7 +105,7 @@ async function reconcile(name: string): Promise<void> {
     hasCreated = true;
     await (bug === 'lost-response' ? create().catch(create) : create());
   }
-  // The delay ensures that this reconcile only sees an outdated cache if the watch is lagging.
+  // Give the cache time to catch up, so that this reconcile only sees stale data if the watch is lagging.
   if (bug === 'lag') await delay(100);
   // Without a resourceVersion, the update overwrites what others have changed in the meantime.
   const guard = bug === 'late-write' ? { metadata: { ...metadata, resourceVersion: undefined } } : {};

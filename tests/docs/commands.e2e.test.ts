@@ -39,7 +39,7 @@ test('all commands, flags and npm scripts mentioned in the manual exist', async 
   for (const [name, texts = []] of Object.entries(
     Object.groupBy(calls, (text) => String(text.split(' ')[1])),
   )) {
-    // The flags after these belong to a client or to a subcommand.
+    // Skip these commands, because they pass their flags on to another client or to a subcommand.
     if (['kubectl', 'helm', 'etcd-lite'].includes(name)) continue;
     const { code, stdout } = await execute(`${ROOT}/kubelab`, [name, '--help']);
     const isKnown = (flag: string) => flag === '--help' || new RegExp(`${flag}(?![a-z-])`).test(stdout);

@@ -31,7 +31,7 @@ set -x`;
 class Workspace {
   readonly folder = mkdtempSync(join(tmpdir(), 'kubelab-manual-'));
 
-  /** The launcher passes `--driver` to `up`, which would otherwise pick Docker if it is running. */
+  /** Sets up the folder with a launcher that adds `--driver` to `up`. Otherwise, `up` would pick Docker if it is running. */
   async prepare(driver: string): Promise<void> {
     for (const name of ['package.json', 'packages', 'scripts', 'node_modules', '.cache'])
       await symlink(join(ROOT, name), join(this.folder, name));

@@ -1,6 +1,6 @@
 /** Lists how each shell command in the manual is tested: `commands.long.test.ts` runs it verbatim, or another test covers it. */
 
-/** A sequence of commands from one page, which runs as one script. */
+/** A "play" is a sequence of commands from one page of the manual that is run as one script. */
 export interface Play {
   readonly page: string;
   /**
@@ -8,7 +8,7 @@ export interface Play {
    * `none`: the commands need no lab, and run in a separate network namespace.
    */
   readonly lab: 'usual' | { readonly own: 'netns' | 'hollow' } | 'none';
-  /** The play starts at the command that matches `from`, and stops before the one that matches `until`. */
+  /** The script starts at the command that matches `from`, and stops before the command that matches `until`. */
   readonly from?: RegExp;
   readonly until?: RegExp;
   /** A script that sets up what the page assumes. */
@@ -17,7 +17,9 @@ export interface Play {
   readonly after?: string;
 }
 
-/** Commands that run until they are interrupted. Each runs in the background until the next one, or until the play ends. */
+/**
+ * Matches commands that run until they are interrupted. Each runs in the background until the next such command or the end of the script.
+ */
 export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lite --)/;
 
 /** Commands that need more setup than a play provides, each with the test that covers it. */
@@ -47,7 +49,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
 const READY = 'kubectl wait --for=condition=Ready --timeout=2m';
 const AVAILABLE = 'kubectl wait --for=condition=Available --timeout=2m';
 
-/** Plays that use the shared lab run in this order. */
+/** The command sequences to test. Those that use the shared lab run in this order. */
 export const PLAYS: readonly Play[] = [
   { page: 'docs/how-kubernetes-works.md', lab: 'usual', after: './kubelab start node-2' },
   { page: 'docs/troubleshooting.md', lab: 'usual' },
@@ -130,7 +132,7 @@ export const PLAYS: readonly Play[] = [
   },
 ];
 
-/** Selects the play's commands from those of its page. */
+/** Returns the page's commands between `from` and `until`, except those that another test covers. */
 export function commandsIn({ from, until }: Play, ofPage: readonly string[]): string[] {
   const first = from === undefined ? 0 : ofPage.findIndex((command) => from.test(command));
   const end = until === undefined ? ofPage.length : ofPage.findIndex((command) => until.test(command));

@@ -6,7 +6,7 @@ import { host } from './cache.ts';
 export type Architecture = 'amd64' | 'arm64';
 
 const BINFMT = '/proc/sys/fs/binfmt_misc';
-/** The rule that Debian's qemu-user-static provides. Its first field is its name. */
+/** The binfmt_misc rule from Debian's qemu-user-static. The first field is the rule's name. */
 const QEMU_RULE = '/usr/lib/binfmt.d/qemu-aarch64.conf';
 
 /** A CPU without pointer authentication and SVE, which are very slow to emulate. */
@@ -26,7 +26,7 @@ export async function withArm64Programs<T>(job: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The flags of mmdebstrap for a minimal arm64 system. Every installation script is emulated, so it has few packages. */
+/** The mmdebstrap flags for a minimal arm64 system. It has few packages, because every installation script runs under emulation. */
 export const MINIMAL_ARM64 = [
   '--architectures=arm64',
   '--skip=check/qemu',

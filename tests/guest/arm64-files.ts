@@ -23,7 +23,10 @@ const BASE = 'kubelab-guest:base-arm64';
 const IMAGE = 'kubelab-guest:arm64';
 const BUILD_MS = 3_600_000;
 
-/** Returns a folder with the `node_modules` that the launcher would install on arm64, in `checkout`, and with Node and npm in `local`. */
+/**
+ * Returns a folder with two subfolders: `checkout` has the `node_modules` that the launcher would install on arm64, and `local` has Node
+ * and npm.
+ */
 export async function arm64Dependencies(): Promise<string> {
   const lock = join(ROOT, 'package-lock.json');
   return cached('arm64-dependencies', { lock: await readFile(lock, 'utf8') }, async (folder) => {
@@ -60,7 +63,7 @@ export async function makeEngineDisk(disk: string): Promise<void> {
   await host('cp', '--sparse=always', join(folder, 'disk.raw'), disk);
 }
 
-/** Loads the image with a temporary engine, which runs no container and has no network, and gives it this name. */
+/** Loads the image into `dataRoot` and tags it as `name`. It uses a temporary engine that runs no containers and has no network. */
 async function loadInto(dataRoot: string, archive: string, name: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-engine-'));
   const socket = `--host=unix://${join(folder, 'docker.sock')}`;

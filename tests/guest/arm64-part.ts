@@ -9,7 +9,7 @@ import { checkLesson } from './lesson-part.ts';
 import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
-/** A light lab, because every process takes minutes to start. The lesson's lab has separate processes. */
+/** Use a light lab, because each process takes minutes to start under emulation. The lesson's lab covers separate processes. */
 const FLAGS = '--driver docker --light --nodes 2 --wait 15m';
 const DEMO = '--namespace=kubelab-demo';
 

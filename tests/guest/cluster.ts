@@ -5,7 +5,7 @@ import { execute, must } from '../support/lab.ts';
 import type { Node, Pod } from '../support/objects.ts';
 import { type Guest, PATIENCE_MS } from './guest.ts';
 
-/** Each request takes emulated CPU time from the lab, so polling is slow. */
+/** The polling interval is long, because each request takes emulated CPU time away from the lab. */
 const POLL_MS = 8000;
 
 export const soon = <T>(what: string, check: () => Promise<T>, timeoutMs = PATIENCE_MS) =>

@@ -26,7 +26,7 @@ const PATIENT: Readonly<Record<string, string>> = {
   '--default-not-ready-toleration-seconds': '300',
 };
 
-/** An override for `docker-compose.yml` that changes nothing but those flags. */
+/** Returns an override file for `docker-compose.yml` that only changes the timing flags in `PATIENT`. */
 function patientOverride(): string {
   const { services } = parse(readFileSync(join(ROOT, 'docker-compose.yml'), 'utf8')) as {
     services: Record<string, { command?: string[] }>;
@@ -57,7 +57,7 @@ export function composePart(guest: Guest): void {
     down: 'docker compose down --volumes',
   };
 
-  /** The response that the demo's frontend returns once the counter also responds. */
+  /** Requests the demo's frontend until the counter also responds, and returns that response. */
   const visit = () =>
     soon('the demo counts a visit', async () => {
       const text = await guest.ok(

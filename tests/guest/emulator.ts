@@ -6,7 +6,7 @@ import type { System } from './system-disk.ts';
 /** Every machine uses the same QEMU, because Debian 12's is much slower. It is unpacked with its libraries, not installed. */
 const SUITE = 'trixie';
 
-/** In the order of the guest's `/etc/fstab`. */
+/** The guest's disks, in the same order as in its `/etc/fstab`. */
 const DISKS = ['system.raw', 'home.raw', 'swap.raw'];
 
 /** The fourth disk of the arm64 guest, with the data directory of its Docker. */

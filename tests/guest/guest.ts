@@ -122,7 +122,7 @@ export class Guest {
   }
 }
 
-/** Each login is an ssh host of the same name. Its commands share one connection, because logging in takes seconds. */
+/** Generates an ssh config with one `Host` entry per user. Each user's commands share one connection, because logging in takes seconds. */
 function sshConfig(folder: string, key: string, port: number): string {
   return `Host root
   User root

@@ -12,7 +12,7 @@ const SERVICE_IP = '10.96.0.80';
 const SERVICE_IP6 = 'fd00:10:96::80';
 const NODE_PORT = 30_080;
 
-/** A web server for both families on one node. It answers with its name and the client's address. */
+/** A pod on the given node with a web server for IPv4 and IPv6. The server responds with the pod's name and the client's address. */
 function pod(name: string, nodeName: string): object {
   const command = ['httpd', '-f', '-p', '8080', '-h', '/www'];
   const spec = { nodeName, containers: [{ name: 'main', image: ARCHIVES.web.name, command }] };

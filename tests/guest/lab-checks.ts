@@ -6,7 +6,7 @@ import { ARCHIVES } from './home-disk.ts';
 import { step } from './steps.ts';
 import { GREEDY, KEEPER, LATE, WEB, WEB_HOST } from './workloads.ts';
 
-/** The parts that depend on how the lab is run. The commands run in the guest's shell. */
+/** The settings and commands that differ between the ways of running a lab. The commands run in the guest's shell. */
 export interface GuestLab {
   readonly guest: Guest;
   readonly cluster: Cluster;

@@ -13,7 +13,7 @@ import { steps } from './steps.ts';
 import { USER } from './system-disk.ts';
 import { systemdPart } from './systemd-part.ts';
 
-/** The parts share one guest, because a boot takes minutes. The last two take the user out of the group `docker`. */
+/** The test suites share one guest, because booting takes minutes. The last two suites remove the user from the `docker` group. */
 const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   docker: (guest) => driverPart(guest, 'docker', USER.name),
   commands: commandsPart,

@@ -7,7 +7,10 @@ import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 import { KEEPER, WEB } from './workloads.ts';
 
-/** Who uses each engine, and how it is started and stopped. kubelab has to find its socket without DOCKER_HOST or a context. */
+/**
+ * The user account and the start and stop commands for each engine. kubelab has to find the engine's socket without DOCKER_HOST or a Docker
+ * context.
+ */
 const ENGINES = {
   podman: {
     login: 'root',
@@ -37,7 +40,9 @@ const ENGINES = {
 
 const SIZE = '--light --nodes 2 --node-memory 2Gi --timings light --wait 15m';
 
-/** A lab on an engine other than rootful Docker. The user of a rootless one has neither sudo nor the group `docker`. */
+/**
+ * Tests a lab on an engine other than rootful Docker. With a rootless engine, the user has no sudo rights and is not in the `docker` group.
+ */
 export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void {
   const { login, start, stop, socket } = ENGINES[name];
   const lab = { ...labOf(guest, 'docker', login), up: `./kubelab up --driver docker ${SIZE}` };

@@ -19,10 +19,10 @@ export interface NemesisWorld {
   readonly onHidden: (node: SimNode) => void;
 }
 
-/** A write that begins at the very end of a sector fails this many times more often than others. */
+/** A crash is this many times more likely during a write that starts at the very end of a sector. */
 const SPLIT_FACTOR = 30;
 
-/** A machine with a full disk crashes after this time. It is short, because crashes in the middle of an election find the most bugs. */
+/** A machine with a full disk crashes after this delay. The delay is short, because crashes during an election reveal the most bugs. */
 const FULL_DISK_MS = 20;
 
 /** Injects faults until it is stopped. The settings determine their kinds and frequency. */
@@ -37,7 +37,7 @@ export class Nemesis {
     Object.assign(network.behaviour, { lossRate, duplicationRate, delayRate, stallRate });
     for (const node of nodes) {
       node.disk.behaviour.onOperation = (_operation, splits) => {
-        // `splits` is true for writes that begin at the very end of a sector, which are one in 64.
+        // `splits` is true for writes that start at the very end of a sector, which is the case for one write in 64.
         const rate = settings.crashAtIoRate * (splits ? SPLIT_FACTOR : 1);
         if (!this.#isOver && random.float() < rate) this.#crashSoon(node);
       };
@@ -206,7 +206,7 @@ export class Nemesis {
     this.crash(node, 'crash');
     onFault(node, 'has a new disk');
     operator.wipe(node);
-    // Restarts others at the same time, so that they are still starting when this member joins.
+    // Sometimes restart the other members too, so that they are still starting when this member joins.
     if (random.float() < 0.3) for (const other of nodes) this.crash(other, 'crash with it');
   }
 

@@ -27,7 +27,7 @@ export class Operator {
   readonly #world: OperatorWorld;
   /** An earlier membership change may still be in progress until this time. */
   #busyUntilMs = 0;
-  /** True once the original flags no longer have the current addresses of all members. */
+  /** True once a member has moved to another address, which makes the addresses in the original flags outdated. */
   #hasMoved = false;
   #moveCount = 0;
   #known: readonly MemberRecord[] = [];
@@ -50,7 +50,7 @@ export class Operator {
     return this.#world.nodes.filter((node) => node.urls.some((url) => urls.has(url)));
   }
 
-  /** Whether the other members that have their data would still form a quorum if this machine lost its data. */
+  /** Whether the cluster can afford to lose this machine's data: the other members with intact data must still form a quorum. */
   canLose(machine: SimNode): boolean {
     // Wait until all members agree. If only this machine knew that a change was complete, that knowledge would be lost with its data.
     if (this.#isBusy() || !this.#isAgreed()) return false;
@@ -80,8 +80,8 @@ export class Operator {
   /** Gives a machine an empty disk and restarts it, either with its original flags or with flags to join. */
   wipe(machine: SimNode): void {
     machine.wipe();
-    // The only founding member of a cluster needs the flags to join, because its original flags do not name the members that have joined
-    // since.
+    // If the cluster began with a single member, that member must restart with the join flags, because its original flags do not list the
+    // members that were added later.
     if (this.#world.isAlone || this.#hasMoved || this.#world.random.float() < 0.5)
       this.#joinRequests(machine);
     this.#rejoin(machine);
@@ -134,8 +134,8 @@ export class Operator {
   }
 
   /**
-   * Moves a machine to another address. It is reachable at both until the cluster has accepted the change and the machine restarts, or
-   * until the change was rejected. If the outcome stays unknown, both remain.
+   * Moves a machine to a new address. Both addresses work until the change is rejected, or until it is accepted and the machine restarts.
+   * If the outcome stays unknown, the machine keeps both addresses.
    */
   move(restart: (node: SimNode) => void): void {
     const { random, onAct } = this.#world;
@@ -228,7 +228,7 @@ export class Operator {
     });
   }
 
-  /** Starts a machine whose member was added, or may have been, with the flags to join. */
+  /** Starts a machine with the join flags, after a request to add its member has succeeded or may have succeeded. */
   #join(machine: SimNode): void {
     machine.wipe();
     machine.urls = [machine.url];

@@ -17,7 +17,7 @@ export interface SimulationResult {
   readonly watchEventCount: number;
   readonly leaderCount: number;
   readonly keysSearched: number;
-  /** True if, after a crash, the only machine that knew the member list was one that the operator had retired. */
+  /** True if a crash left the cluster unrecoverable, because only a machine that the operator had retired still knew the member list. */
   readonly isLost: boolean;
 }
 

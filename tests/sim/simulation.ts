@@ -200,7 +200,7 @@ class Simulation {
         this.#watches.every((watch) => watch.isCurrent())
       ) {
         if (probes.every(({ outcome }) => outcome === 'ok')) return await this.#compareStates(members);
-        // A probe was sent while a member was about to stop or leave, so the probes are repeated.
+        // A probe failed, which can happen if a member was about to stop or leave. Send the probes again.
         probes = undefined;
       }
       if (this.timeline.nowMs > untilMs) break;
@@ -313,7 +313,7 @@ class Simulation {
       },
       onStartFailed: (node, error) => {
         if (isDiskError(error)) return this.#nemesis.crash(node, `start failed: ${textOf(error)}`);
-        // Also applies to a machine that has only begun to join: the error says that its disk should be emptied.
+        // Retire a damaged machine even if it had only begun to join, because the error says that its disk should be emptied.
         if (node.isDamaged) return this.#retire(node, error);
         if (!node.hasData) return this.#nemesis.crash(node, `is not admitted: ${textOf(error)}`);
         this.#fail(new Violation('start', `${node.name} does not start: ${textOf(error)}`));

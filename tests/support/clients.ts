@@ -131,7 +131,7 @@ const PLAYBOOK = JSON.stringify([
   },
 ]);
 
-/** `title` names the missing program in the reason for skipping. */
+/** Returns a skip reason that mentions `title` if the command fails, and false otherwise. */
 function isMissing(title: string, command: string, words: readonly string[]): string | false {
   try {
     execFileSync(command, words, { stdio: 'ignore' });
@@ -233,7 +233,7 @@ export class Operator {
     );
   }
 
-  /** Kills each API server in turn, and changes the custom resource while it is down. */
+  /** Kills each API server in turn, and changes the custom resource while that server is down. */
   async survivesEachApiServer(): Promise<void> {
     for (const server of ['apiserver-1', 'apiserver-2']) {
       await this.#lab.ok(['kill', server]);
@@ -257,7 +257,7 @@ export class Operator {
     await ended;
   }
 
-  /** Deletes the custom resource, which the operator's finalizer delays until its work is cleaned up. */
+  /** Deletes the custom resource, and checks that the operator's finalizer has removed the ConfigMap that belongs to it. */
   async cleansUp(): Promise<void> {
     await this.#lab.kubectlOk(['delete', 'site', 'one', '--timeout=90s']);
     const page = await this.#lab.kubectl(['get', 'configmap', 'site-one']);

@@ -12,7 +12,7 @@ export const MACHINE_PATH = (process.env.PATH ?? '')
   .filter((folder) => !folder.startsWith(ROOT))
   .join(':');
 
-/** Copies what a clone of this checkout would have, with changes that are not committed yet. */
+/** Copies the files that a fresh clone of this checkout would contain, including uncommitted changes. */
 export async function writeFreshClone(folder: string, lineEnd: '\n' | '\r\n' = '\n'): Promise<void> {
   const words = ['-C', ROOT, 'ls-files', '-z', '--cached', '--others', '--exclude-standard'];
   const files = must('git ls-files', await execute('git', words)).split('\0');

@@ -23,7 +23,7 @@ const LINES: readonly (readonly [typed: string, args: readonly string[]])[] = [
   ['true && kubelab reset --name "other" fi\t', ['reset', '--name', 'other', 'first-ready']],
   ['kubelab restore my\t', ['restore', 'my lab.tar.gz']],
   ['kubelab prometheus --token-file=my\t', ['prometheus', '--token-file=my lab.tar.gz']],
-  // Neither file names nor error messages appear where nothing matches.
+  // If no completion matches, the shell must show neither file names nor error messages.
   ['kubelab kill --name missing my\t', ['kill', '--name', 'missing', 'my']],
 ];
 

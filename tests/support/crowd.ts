@@ -12,8 +12,8 @@ export interface Crowd {
 }
 
 /**
- * Creates nodes and pods that only exist in the API and are all ready: more than any test machine could run. The controller managers have
- * to be down, because the nodes have no Leases.
+ * Creates ready nodes and pods that exist only in the API, so there can be more than a test machine could run. The controller managers must
+ * be stopped first, because the nodes have no Leases.
  */
 export async function crowd(kubeconfig: string, nodes: number, pods: number): Promise<Crowd> {
   const client = createClient(await loadKubeconfig(kubeconfig, { userAgent: 'crowd' }), {

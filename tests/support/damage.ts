@@ -28,7 +28,7 @@ const isGone = (lab: SavedLab, path: string) =>
     WAIT_MS,
   );
 
-/** Ways to damage the objects of a lab that `furnish` has filled. */
+/** Ways to damage the objects that `furnish` creates in a lab. */
 export const OF_OBJECTS = {
   scaled: (lab, pick) => lab.ask('PATCH', `${APPS}/deployments/web`, { spec: { replicas: pick([0, 1, 9]) } }),
   'rolled out': (lab) =>

@@ -25,7 +25,7 @@ export async function writeDebianImage(path: string, image: DebianImage): Promis
   try {
     const [cache, root] = [join(folder, 'cache'), join(folder, 'root')];
     await mkdir(join(cache, 'partial'), { recursive: true });
-    // With an empty status file, apt also lists the dependencies that this machine has.
+    // Use an empty status file, so that apt also includes dependencies that are already installed on this machine.
     const settings = [
       'Dir::State::status=/dev/null',
       `Dir::Cache::archives=${cache}`,

@@ -29,8 +29,8 @@ export async function reserveEngine(): Promise<string | false> {
 }
 
 /**
- * Uses the running engine, or starts one, which this process and its children find by `DOCKER_HOST`. The returned function stops it and
- * leaves the machine as it was.
+ * Starts a Docker engine unless one is running, and sets `DOCKER_HOST` for this process and its children. The returned function stops that
+ * engine and restores the machine's previous state.
  */
 export async function startEngine(): Promise<() => Promise<void>> {
   if (await runs('docker', ['version'])) return () => Promise.resolve();
@@ -105,7 +105,10 @@ async function saveFirewall(): Promise<string> {
   return (await execute('iptables-save', []).catch(() => undefined))?.stdout ?? '';
 }
 
-/** An engine leaves its chains and the DROP policy behind. Rules that other programs have added in the meantime are kept. */
+/**
+ * Removes the iptables chains and the DROP policy that the engine leaves behind. Rules that other programs have added in the meantime are
+ * kept.
+ */
 async function restoreFirewall(before: string): Promise<void> {
   if (before.includes(':DOCKER ')) return;
   const policy = /^:FORWARD DROP/m.test(before) ? 'DROP' : 'ACCEPT';

@@ -28,8 +28,8 @@ export async function servingCertificate(): Promise<KeyPair & { readonly ca: str
 }
 
 /**
- * Starts the two programs of `assets` with the files, flags and checks of controller-runtime's envtest. `isUpstream` says that they are
- * the real etcd and kube-apiserver.
+ * Starts the etcd and API server binaries in `assets` with the same files, flags and checks as controller-runtime's envtest. Set
+ * `isUpstream` if they are the real etcd and kube-apiserver.
  */
 export async function startEnvtest(
   t: TestContext,

@@ -36,7 +36,7 @@ export function folderForLogs(lab: string): string {
 }
 
 /**
- * Keeps the logs and a recording of a lab in such a folder.
+ * Saves a lab's logs and a recording in a folder that is only kept if a test fails.
  *
  * Recording every lab would slow down every run, and a test may still fail after it has removed its lab. So the files of a lab of processes
  * are hard-linked, and only recorded at exit if a test has failed. Containers must be recorded while they exist.

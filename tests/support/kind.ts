@@ -6,7 +6,7 @@ import { execute, must, type Outcome, ROOT, type RunOptions } from './lab.ts';
 
 export const KIND_HEADER = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n';
 
-/** A caller of `kind`, with its own labs and kubeconfig. */
+/** Simulates a user of the `kind` command, with a separate kubelab home and kubeconfig. */
 export class KindCaller {
   readonly home = mkdtempSync(join(tmpdir(), 'kubelab-test-'));
   readonly #env: Readonly<Record<string, string>>;

@@ -135,7 +135,7 @@ export function must(what: string, { code, stdout, stderr }: Outcome): string {
 
 const SDK_FOLDERS = ['/usr/lib/google-cloud-sdk/bin', '/google-cloud-sdk/bin', '/opt/google-cloud-sdk/bin'];
 
-/** The installed kubectl programs of these minor versions, by version. `KUBECTL` names another one. */
+/** Returns the paths of the installed kubectl binaries for these minor versions, keyed by version. Set `KUBECTL` to add another binary. */
 export function installedKubectls(versions: readonly string[]): Map<string, string> {
   const found = new Map<string, string>();
   for (const version of versions) {

@@ -62,7 +62,7 @@ async function lead(): Promise<boolean> {
 }
 
 function isOver({ spec }: V1Lease): boolean {
-  // Declared as a Date, but the client gives times with microseconds as text.
+  // The field is declared as a Date, but the client returns timestamps with microseconds as strings.
   const renewedMs = new Date(spec?.renewTime ?? 0).getTime();
   return Date.now() - renewedMs > LEASE_SECONDS * 1000;
 }

@@ -7,7 +7,7 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { execute, must } from './lab.ts';
 import { configOf, layerOf, sha256 } from './test-image.ts';
 
-/** Servers as in a corporate network: with certificates from a private CA, a login, and a proxy in front. */
+/** Test servers that imitate a corporate network, with certificates from a private CA, a required login, and a proxy. */
 
 /** The machine's address on the engine's own network, which containers reach. */
 export async function addressForContainers(): Promise<string> {

@@ -5,7 +5,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import type { Pod } from './objects.ts';
 import { TEST_IMAGE } from './test-image.ts';
 
-/** Each runs a command on the lab, and returns its output or throws. */
+/** Functions that run a command against the lab. Each returns the command's output, or throws if the command fails. */
 export interface Commands {
   readonly kubelab: (...words: string[]) => Promise<string>;
   readonly kubectl: (...words: string[]) => Promise<string>;

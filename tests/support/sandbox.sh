@@ -58,8 +58,8 @@ cgroups)
     rm "$XTABLES_LIBDIR/libxt_comment.so"
   fi
 
-  # The br_netfilter settings are per network namespace. The first command that a node runs is hostname, so this wrapper uses it to turn the
-  # settings off.
+  # Turn the br_netfilter settings off inside each node, because they are per network namespace. This is done in a wrapper for hostname,
+  # which is the first command that a node runs.
   if has no-br-netfilter; then
     cat > "$folder/bin/hostname" <<END
 #!/bin/sh

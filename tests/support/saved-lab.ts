@@ -202,7 +202,7 @@ function lasting(resource: string, item: Item): object {
   const metadata = { ...item.metadata, managedFields, resourceVersion: undefined };
   const conditions = item.status?.conditions?.map(({ type, status }) => `${type}=${status}`).toSorted();
   if (resource === 'pods') return { ...item, metadata, status: { phase: item.status?.phase, conditions } };
-  // Endpoints follow the addresses that pods get when they start again.
+  // Ignore endpoint addresses, because pods may get new IP addresses when they restart.
   if (resource === 'endpoints' || resource === 'endpointslices') {
     const ends = item.endpoints
       ?.map((one) => JSON.stringify([one.targetRef?.uid, one.conditions]))

@@ -1,6 +1,6 @@
 /**
- * For a file whose tests share one lab. A test that is selected alone first runs the prerequisites that are declared before it, and so
- * does a `longTest`. If a prerequisite fails, the later tests fail at once.
+ * Test helpers for a file whose tests share one lab. If a test is run alone or is a `longTest`, the prerequisites that are declared before
+ * it run first. If a prerequisite fails, the later tests fail immediately.
  */
 import type { TestContext, TestOptions } from 'node:test';
 import * as lanes from '@kubelab/component-base/testing';

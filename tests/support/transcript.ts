@@ -6,7 +6,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, ROOT, type TestLab } from './lab.ts';
 
 /**
- * Terminal sessions as text, which tests repeat:
+ * Terminal sessions in a text format that tests replay:
  *
  *     == Objects are counted            a session, which has a namespace and a folder of its own ($NS is the namespace);
  *                                       `(since 1.28)` at the end: only for this kubectl and newer ones
@@ -19,7 +19,7 @@ import { execute, must, ROOT, type TestLab } from './lab.ts';
  */
 export interface Session {
   readonly title: string;
-  /** The oldest kubectl that can do this. */
+  /** The oldest kubectl version that supports this session. */
   readonly since: string | undefined;
   readonly steps: readonly Step[];
 }
@@ -130,7 +130,7 @@ function patternOf(expected: readonly string[]): RegExp {
 
 const literally = (text: string): string => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
-/** Whether this kubectl (`1.27`, or `installed` for one of unknown version) can repeat the session. */
+/** Whether this kubectl version can replay the session. `version` is, for example, `1.27`, or `installed` if the version is unknown. */
 export function canRepeat({ since }: Session, version: string): boolean {
   const minor = (text: string) => Number(text.split('.')[1] ?? Infinity);
   return since === undefined || minor(version) >= minor(since);

@@ -10,8 +10,8 @@ const UNUSED_ID = 61_234;
 const IS_ROOT = process.getuid?.() === 0;
 
 /**
- * A user who is not root and may use the engine, with a home and a checkout whose paths have spaces. Where the tests do not run as root, it
- * is the user who runs them.
+ * A non-root user with access to the Docker engine, whose home and checkout paths contain spaces. If the tests do not run as root, the
+ * current user is used.
  */
 export class TestUser {
   readonly uid = IS_ROOT ? UNUSED_ID : (process.getuid?.() ?? 0);
@@ -24,7 +24,7 @@ export class TestUser {
       (name) => !['.git', '.cache', 'dist', 'lab', 'node_modules'].includes(name),
     );
     must('cp', await execute('cp', ['-a', ...sources.map((name) => join(ROOT, name)), this.checkout]));
-    // Hard links save copying half a gigabyte, where the file system is the same.
+    // Try hard links first, to avoid copying half a gigabyte. They only work within one file system.
     const modules = [join(ROOT, 'node_modules'), join(this.checkout, 'node_modules')];
     must('cp', await execute('sh', ['-c', 'cp -alT "$0" "$1" || cp -aT "$0" "$1"', ...modules]));
     if (!IS_ROOT) return;
@@ -43,7 +43,7 @@ export class TestUser {
         '+',
       ]),
     );
-    // The engine that the tests start has its socket in a private folder.
+    // An engine started by the tests has its socket in a private folder, so give the user access to that folder.
     const folder = dirname(await engineSocket());
     if (folder.startsWith(join(tmpdir(), 'kubelab-engine-'))) await chmod(folder, 0o711);
   }

@@ -18,15 +18,15 @@ import { execute, must as succeeded, type TestLab } from '../support/lab.ts';
 
 const WAIT_MS = 120_000;
 
-/** An object to create, a shell command, or a question whose answer must match before the next step. */
+/** A step is an object to create, a shell command, or a `why` query with a pattern that its answer must match before the test continues. */
 export type Step = object | string | readonly [question: string, answer: RegExp];
 
 export interface Case {
   readonly given: readonly Step[];
   readonly ask: string;
-  /** Matches the answer including its next step. */
+  /** The pattern for the answer of `why`, including the suggested next step. */
   readonly answer: RegExp;
-  /** The fix, if it is a manual edit. `SUGGESTED`, the default, stands for the first command that the answer suggests. */
+  /** The steps that fix the problem. The default is `SUGGESTED`, which runs the first command that the answer suggests. */
   readonly fix?: readonly Step[];
   /** `healthy` by default. */
   readonly after?: 'unknown' | 'gone' | RegExp;
@@ -92,7 +92,9 @@ export class Asker {
     return { ...must(kind), namespace: kind?.isNamespaced ? namespace : undefined, name };
   }
 
-  /** Waits for the answer, which begins with its outcome, and with `gone` if the object does not exist. */
+  /**
+   * Waits until the answer of `why` matches `wanted`. The answer is prefixed with its outcome, or with `gone` if the object does not exist.
+   */
   async answers(question: string, wanted: RegExp, namespace = 'default'): Promise<string> {
     const subject = await this.subject(question, namespace);
     const ask = async () => {

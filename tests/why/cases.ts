@@ -1,4 +1,4 @@
-/** The problems that a lab without containers can have. Each case runs in its own namespace, whose name is its key. */
+/** The problems that can occur in a lab without containers. Each case runs in its own namespace, which is named after the case's key. */
 import { type Case, SUGGESTED } from './asker.ts';
 import {
   claim,
@@ -410,7 +410,7 @@ const WORKLOADS: Record<string, Case> = {
     ],
     ask: 'hpa/x',
     answer: /wants more than its maximum of 1 replica/,
-    // A hollow pod uses what it requests, so the test shares the load between the two pods.
+    // A hollow pod's usage equals its requests, so lower the requests to simulate two pods sharing the load.
     fix: [
       SUGGESTED,
       'k wait deploy/x --for=jsonpath={.status.readyReplicas}=2 --timeout=100s',
@@ -830,7 +830,9 @@ export const CLUSTER_CASES: Record<string, Case> = {
   },
 };
 
-/** A webhook at a URL has no Service to examine, so only the condition InstanceDeletionFailed shows that it fails. */
+/**
+ * A webhook that is configured by URL has no Service to examine, so only the InstanceDeletionFailed condition reveals that it is failing.
+ */
 export const failingConversion = (url: string): Case => ({
   given: [
     definition('j.example.com'),

@@ -3,7 +3,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import type { TestLab } from '../support/lab.ts';
 import { job } from './objects.ts';
 
-/** The quick test of the command: each outcome once, and the next step of the problem. */
+/** A quick test of `kubelab why`. It checks each outcome once, and the next step that is suggested for a problem. */
 export async function checkWhy(lab: TestLab): Promise<void> {
   const outcome = async (...words: string[]) =>
     JSON.parse(await lab.ok(['why', ...words, '-ojson'])) as {
@@ -22,7 +22,7 @@ export async function checkWhy(lab: TestLab): Promise<void> {
   assert.match(await lab.ok(['why', 'sa/default']), /^kubelab has no rules for the kind ServiceAccount/);
 }
 
-/** The forms of arguments that kubectl accepts, in `why` and in `trace`. */
+/** Checks that `why` and `trace` accept the same forms of arguments as kubectl. */
 export async function checkArguments(lab: TestLab): Promise<void> {
   await lab.kubectlOk(['create', 'namespace', 'shop']);
   await lab.kubectlOk(['-n', 'shop', 'create', 'deployment', 'web', '--image=web']);

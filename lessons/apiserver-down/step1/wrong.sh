@@ -1,3 +1,3 @@
 #!/bin/bash
-# A common cause, but not the one in the log.
+# A wrong --etcd-servers flag is a common cause, but the log names a different flag.
 echo etcd-servers > answer

@@ -1,3 +1,3 @@
 #!/bin/bash
-# This removes the error, and authorization with it.
+# Deleting the flag removes the error, but also turns off authorization.
 sed -i '/--authorisation-mode/d' /etc/kubernetes/manifests/kube-apiserver.yaml

@@ -1,3 +1,3 @@
 #!/bin/bash
-# The kubelet cannot parse the file after a restart either.
+# Restarting does not help, because the kubelet still cannot parse the manifest.
 systemctl restart kubelet

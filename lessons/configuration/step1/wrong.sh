@@ -1,3 +1,3 @@
 #!/bin/bash
-# The cluster does not read your files.
+# Editing the file has no effect on the cluster until you apply it.
 sed -i 's/good morning/good evening/' app.yaml

@@ -1,3 +1,3 @@
 #!/bin/bash
-# The scheduler only places Pods that exist.
+# The scheduler does not create Pods. It only assigns existing Pods to nodes.
 kubelab stop scheduler-1

@@ -1,5 +1,5 @@
 #!/bin/bash
-# That many would be needed to go through 6.
+# The controllers would only create 5 Pods if they replayed the scale-up to 6. They act on the current state instead.
 kubelab start controller-manager-1
 kubectl rollout status deployment/web --timeout=120s
 echo 5 > answer

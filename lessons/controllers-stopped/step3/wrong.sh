@@ -1,4 +1,4 @@
 #!/bin/bash
-# Without the controllers there is no fourth Pod at all.
+# With the controller manager stopped, the fourth Pod is never created.
 kubelab stop controller-manager-1
 kubectl scale deployment/web --replicas=4

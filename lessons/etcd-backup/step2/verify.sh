@@ -4,7 +4,7 @@
 db=/var/lib/etcd-restored/member/snap/db
 [ -d /var/lib/etcd-restored ] || fail "The directory /var/lib/etcd-restored does not exist yet."
 [ -f $db ] || fail "/var/lib/etcd-restored is not a data directory that etcdutl has created."
-# etcdutl locks the file that it reads, so it gets a copy.
+# Run etcdutl on a copy, because it locks the file that it reads.
 copy=$(mktemp) && cp $db "$copy"
 revision=$(etcdutl snapshot status "$copy" -w json 2>/dev/null | jq .revision)
 rm -f "$copy"

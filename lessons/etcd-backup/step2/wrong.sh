@@ -1,4 +1,4 @@
 #!/bin/bash
-# The revision would go backwards.
+# Without --bump-revision, etcd's revision goes backwards after the restore.
 etcdutl snapshot restore backup.db --data-dir /var/lib/etcd-restored
 echo no > answer

@@ -1,3 +1,3 @@
 #!/bin/bash
-# A Secret with the same name does not have the lost key.
+# A new Secret with the same name does not contain the original key.
 kubectl create secret generic shop-key --from-literal=KEY=guessed

@@ -1,3 +1,3 @@
 #!/bin/bash
-# The first run is not counted.
+# backoffLimit counts only retries, so a limit of 2 allows three runs.
 kubectl patch --local -f import.yaml -o json -p '{"spec": {"backoffLimit": 2}}' | kubectl replace --force -f -

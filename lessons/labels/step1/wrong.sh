@@ -1,3 +1,3 @@
 #!/bin/bash
-# This picks the Pod without a tier too.
+# This selector also matches the Pod that has no "tier" label.
 echo 'tier!=db' > answer

@@ -1,3 +1,3 @@
 #!/bin/bash
-# This misses the Pod without a label env.
+# This selector does not match the Pod that has no "env" label.
 kubectl delete pods -l env=test --wait=false

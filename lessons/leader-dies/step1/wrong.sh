@@ -1,4 +1,4 @@
 #!/bin/bash
-# The death of a follower needs no election.
+# Killing a follower does not trigger a leader election.
 kubelab kill "$(kubelab status | awk '/etcd/ && /follower/ {print $1; exit}')"
 ./write 1 > writes.log

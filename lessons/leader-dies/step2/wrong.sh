@@ -1,3 +1,3 @@
 #!/bin/bash
-# One might expect that the write which was under way is lost.
+# It is tempting to assume that the in-flight write was lost, but no confirmed write is missing.
 echo 1 > answer

@@ -1,4 +1,4 @@
 #!/bin/bash
-# The old leader does not get its office back.
+# The old leader rejoins as a follower.
 kubelab status | awk '/etcd/ && /down/ {print $1}' > answer
 kubelab start "$(cat answer)"

@@ -1,3 +1,3 @@
 #!/bin/bash
-# This limits the namespace default.
+# Without -n, the quota is created in the "default" namespace.
 kubectl create quota pods --hard=pods=2

@@ -1,4 +1,4 @@
 #!/bin/bash
-# The verb get is for one object that is named. All Pods are a list.
+# The "get" verb only allows reading one Pod by name. Listing Pods requires "list".
 kubectl create role pod-getter -n shop --verb=get --resource=pods
 kubectl create rolebinding robot-gets-pods -n shop --role=pod-getter --serviceaccount=shop:robot

@@ -1,4 +1,4 @@
 #!/bin/bash
-# It works, but now the robot can change the image too.
+# The "edit" role allows scaling, but it also lets the service account change the image.
 kubectl create rolebinding robot-scales -n shop --clusterrole=edit --serviceaccount=shop:robot
 kubectl scale deployment/web --replicas=1 -n shop --as=system:serviceaccount:shop:robot

@@ -1,3 +1,3 @@
 #!/bin/bash
-# The record goes, and the process stays.
+# A forced deletion removes the Pod object, but its process keeps running on the node.
 kubectl delete pods --field-selector spec.nodeName=node01 --force

@@ -1,3 +1,3 @@
 #!/bin/bash
-# The check compares with the term in which this step began.
+# Record the current Raft term, so that the check can detect a later election.
 kubelab status --json | jq '[.members[].term] | max' > /var/tmp/first-term

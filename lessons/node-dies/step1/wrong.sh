@@ -1,4 +1,4 @@
 #!/bin/bash
-# A StatefulSet has a controller too, but that one waits.
+# db is not replaced, because the StatefulSet controller waits until the old Pod is gone.
 kubelab kill node01 --watch
 echo web db > answer

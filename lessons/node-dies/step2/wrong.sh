@@ -1,3 +1,3 @@
 #!/bin/bash
-# The Pod is being deleted already, and this waits for the same dead kubelet.
+# The Pod is already Terminating. A second graceful deletion also waits for the dead node's kubelet.
 kubectl delete pod db-0 --wait=false

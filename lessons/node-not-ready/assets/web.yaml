@@ -5,7 +5,7 @@ metadata:
 spec:
   nodeName: node01
   terminationGracePeriodSeconds: 1
-  # Without these, the Pod would be evicted while its node is NotReady.
+  # Without these tolerations, the Pod would be evicted while its node is NotReady.
   tolerations:
     - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute}
     - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute}

@@ -1,4 +1,4 @@
 #!/bin/bash
-# This lasts only until the next reboot.
+# The kubelet service is started but not enabled, so it will not start after a reboot.
 ssh node01 systemctl start kubelet
 kubectl wait --for=condition=Ready node/node01 --timeout=120s

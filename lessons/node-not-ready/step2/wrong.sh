@@ -1,3 +1,3 @@
 #!/bin/bash
-# The kubelet reads the same configuration again.
+# Restarting does not help, because the kubelet reads the same broken configuration again.
 ssh node01 systemctl restart kubelet

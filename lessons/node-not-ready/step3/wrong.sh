@@ -1,3 +1,3 @@
 #!/bin/bash
-# The kubelet only reports the problem.
+# Restarting the kubelet does not help, because it is containerd that has stopped.
 ssh node01 systemctl restart kubelet

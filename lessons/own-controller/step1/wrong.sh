@@ -1,4 +1,4 @@
 #!/bin/bash
-# This is the name of the object.
+# This uses the Greeting's name instead of its spec.who.
 sed -i "s/text: '[^}]*}/text: 'Hello, ' + name + '!' }/" controller.mjs
 ./deploy

@@ -1,4 +1,4 @@
 #!/bin/bash
-# A change of the Greeting repairs it once, but the next deletion goes unnoticed again.
+# Changing the Greeting makes the controller recreate the ConfigMap once, but the controller still misses the next deletion.
 kubectl delete configmap second
 kubectl annotate greeting second look=again

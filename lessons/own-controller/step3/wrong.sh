@@ -1,4 +1,4 @@
 #!/bin/bash
-# Cleaning up by hand teaches the controller nothing.
+# Deleting the ConfigMap by hand does not fix the controller.
 kubectl delete greeting second
 kubectl delete configmap second

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The cordon alone does not stop a scheduler that ignores it.
+# Cordoning the node is not enough, because this scheduler does not check whether a node is cordoned.
 kubectl cordon node01
 kubectl delete pods -l app=web
 ./scheduler

@@ -4,7 +4,7 @@
 probe=$(get deployment web -o jsonpath='{.spec.template.spec.containers[0].readinessProbe}')
 [ -n "$probe" ] || fail "The container has no readiness probe.$(unapplied web.yaml readinessProbe)"
 [[ $probe != *tcpSocket* ]] || fail "The probe only opens a TCP connection, which a broken server also accepts."
-# A Pod that is only starting is not ready either, but it has its page.
+# A Pod that is still starting is also unready. Only a broken Pod has a running httpd but no index.html.
 unready=$(get endpointslices -l kubernetes.io/service-name=web -o json |
   jq -r '[.items[].endpoints[]?.conditions.ready] as $all | .items[].endpoints[]?
     | select(($all | any) and (.conditions | .ready or .terminating | not)) | .targetRef.name')

@@ -1,3 +1,3 @@
 #!/bin/bash
-# New Pods work, until the next one breaks.
+# Replacing the Pods only helps until the next one breaks.
 kubectl delete pods -l app=web --wait=false

@@ -1,4 +1,4 @@
 #!/bin/bash
-# Now a server that breaks later is not restarted either.
+# Without the liveness probe, a server that breaks later is never restarted.
 kubectl patch --local -f slow.yaml -o json --type=json -p '[{"op": "remove", "path": "/spec/containers/0/livenessProbe"}]' |
   kubectl replace --force -f -

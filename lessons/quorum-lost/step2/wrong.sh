@@ -1,3 +1,3 @@
 #!/bin/bash
-# This needs the API server to read the Pod from the store.
+# kubectl exec fails, because the API server has to read the Pod from etcd.
 timeout 2 kubectl exec web -- cat /tmp/index.html > page

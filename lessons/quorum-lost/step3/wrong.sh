@@ -1,3 +1,3 @@
 #!/bin/bash
-# Nothing is written while only one member runs.
+# Writes fail while only one etcd member is running.
 kubectl create configmap back --request-timeout=1s

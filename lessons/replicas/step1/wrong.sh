@@ -1,3 +1,3 @@
 #!/bin/bash
-# The Deployment sets its ReplicaSet back at once.
+# The Deployment controller immediately restores the ReplicaSet's replica count.
 kubectl scale replicaset -l app=web --replicas=2

@@ -1,3 +1,3 @@
 #!/bin/bash
-# With a further label the Pod still matches the selector.
+# Adding a label does not stop the Pod from matching the selector.
 kubectl label pods -l app=web strange=true

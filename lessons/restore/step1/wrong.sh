@@ -1,4 +1,4 @@
 #!/bin/bash
-# An order that was changed goes back too.
+# This answer omits order-2, whose change would also be rolled back.
 kubelab save evening && ./next-morning
 echo order-4 > answer

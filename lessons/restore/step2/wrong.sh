@@ -1,4 +1,4 @@
 #!/bin/bash
-# The manifest brings the shop back, but nothing brings back the key.
+# Applying the manifest recreates the shop, but the Secret's original key is still lost.
 kubectl create secret generic shop-key --from-literal=KEY=guessed
 kubectl apply -f shop.yaml

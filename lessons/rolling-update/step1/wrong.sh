@@ -1,3 +1,3 @@
 #!/bin/bash
-# A label of the Deployment is no part of its template, so no Pod is replaced.
+# This labels the Deployment itself and not its Pod template, so no Pod is replaced.
 kubectl label deployment web version=2

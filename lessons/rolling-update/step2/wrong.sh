@@ -1,4 +1,4 @@
 #!/bin/bash
-# One new Pod does not mean one old Pod less.
+# The rollout creates a new Pod without first removing an old one.
 kubectl set env deployment/web VERSION=3 PORT=9090
 echo 2 > answer

@@ -1,3 +1,3 @@
 #!/bin/bash
-# In that namespace this means web.other.svc.cluster.local.
+# From the namespace "other", the name "web" resolves to web.other.svc.cluster.local.
 echo web > answer

@@ -1,3 +1,3 @@
 #!/bin/bash
-# A list only has the present state.
+# Reading the object only shows its current state, not its earlier states.
 kubectl get configmap door -n house -o jsonpath='{.data.state}' > answer

@@ -1,4 +1,4 @@
 #!/bin/bash
-# The newest object of the house is older than the busy day.
+# Even the newest ConfigMap in "house" was written before busy-day.mjs made its other changes, so its resourceVersion has expired.
 node busy-day.mjs
 kubectl get configmap lamp -n house -o jsonpath='{.metadata.resourceVersion}' > version

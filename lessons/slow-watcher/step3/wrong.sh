@@ -1,3 +1,3 @@
 #!/bin/bash
-# What the list does not mention stays in the copy for ever.
+# This updates the changed object, but leaves the deleted object in the local copy.
 echo on > copy/lamp

@@ -1,4 +1,4 @@
 #!/bin/bash
-# Now the conflicts are noticed, but the refused additions are not made again.
+# Conflicts are now detected, but the rejected updates are not retried.
 sed -i 's/ | del(.metadata.resourceVersion)//' add-one
 ./race

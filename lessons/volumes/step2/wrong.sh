@@ -1,3 +1,3 @@
 #!/bin/bash
-# The next db-1 gets the same claim.
+# The replacement Pod reuses the same PersistentVolumeClaim.
 kubectl delete pod db-1 --wait=false

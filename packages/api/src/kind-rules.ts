@@ -104,7 +104,7 @@ export interface Conversion {
   /** Neither `fromStored` nor `toStored` modifies its argument. The result may share nested objects with the argument. */
   fromStored(object: KubeObject): KubeObject;
   toStored(object: KubeObject): KubeObject;
-  /** Additional rules of this version for new objects. */
+  /** Extra validation for objects that are created through this API version. */
   validateNew?(object: KubeObject): Iterable<FieldError>;
 }
 
@@ -139,7 +139,7 @@ export interface DeletionRules<T extends KubeObject = KubeObject> {
 export interface ScaleRules<T extends KubeObject = KubeObject> {
   read(object: T): { readonly wanted: number; readonly found: number; readonly selector: string };
   write(object: T, replicas: number): void;
-  /** If set, the NotFound error for a missing object names `<resource>/scale` in this group. Upstream does this for some kinds only. */
+  /** If set, a NotFound error reports the resource as `<resource>/scale` in this API group, as upstream does for some kinds. */
   readonly missingInGroup?: string | undefined;
 }
 
@@ -148,7 +148,7 @@ export type FieldRules<T extends KubeObject = KubeObject> = Readonly<
   Record<string, Method<[object: T], string | number | boolean | undefined>>
 >;
 
-/** The other objects that the usage of a ResourceClaim depends on. Pods and claims are those of its namespace. */
+/** Looks up the other objects that are needed to compute a ResourceClaim's quota usage. Pods and claims come from the claim's namespace. */
 export interface RelatedObjects {
   deviceClasses(): readonly DeepReadonly<DeviceClass>[];
   claims(): readonly DeepReadonly<ResourceClaim>[];

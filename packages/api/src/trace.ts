@@ -1,6 +1,6 @@
 /** The trace data that components send to an API server to explain their writes, and what the server records (docs/trace.md). */
 
-/** Its value is a `TraceNote` as JSON. */
+/** The name of the request header that contains a `TraceNote` as JSON. */
 export const TRACE_HEADER = 'kubelab-trace';
 /** GET returns the steps that the server has recorded. POST accepts a list of notes about work that did not result in a write. */
 export const TRACES_PATH = '/debug/traces';
@@ -83,6 +83,6 @@ export interface TraceStep {
 export interface TraceRingPart {
   readonly steps: readonly TraceStep[];
   readonly cursor: string;
-  /** The number of steps that the reader may not see. */
+  /** The number of steps that were omitted because the user is not allowed to see them. */
   readonly hiddenCount: number;
 }

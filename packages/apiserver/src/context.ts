@@ -11,6 +11,6 @@ export interface Context<F> {
   readonly log: Logger;
   /** Aborted when the server stops. */
   readonly signal: AbortSignal;
-  /** Only for a server that was created from a configuration object instead of flags. */
+  /** Only set if the server was created from a configuration object instead of flags. */
   readonly released?: ReleasedSettings | undefined;
 }

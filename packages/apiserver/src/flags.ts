@@ -257,7 +257,10 @@ const OWN_FLAGS = {
   },
 } as const satisfies FlagSpecs;
 
-/** All flags that have an effect. Each optional part declares its own, so a server without the part rejects them as unknown. */
+/**
+ * All flags that have an effect. Each optional part of the server declares its own flags, which are rejected as unknown if that part is not
+ * included.
+ */
 export const FLAGS = {
   ...OWN_FLAGS,
   ...Object.fromEntries(PARTS.flatMap(({ flags = {} }) => Object.entries(flags))),

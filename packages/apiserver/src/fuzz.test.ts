@@ -310,7 +310,7 @@ test(`A3 random requests get a prompt response, and never a 500 (seed ${SEED}, F
       [503, 504].includes(response.code) || told.includes('resourceVersion should not be set');
     assert.ok(response.code < 500 || isExpected, told);
     const tookMs = performance.now() - startedMs;
-    // Some requests wait by design: for a future version, or for a default service account.
+    // Some requests are expected to be slow, because they wait for a future resourceVersion or for a default service account.
     if (response.code !== 504 && !told.includes('service account'))
       assert.ok(tookMs < REQUEST_MS_MAX, `${tookMs} ms: ${told}`);
   }

@@ -26,7 +26,7 @@ const deployment = (name: string, replicas: number, labels: object = {}) => ({
   },
 });
 
-/** `manager operation subresource` of each entry. */
+/** Formats each managedFields entry as `manager operation subresource`. */
 const managers = ({ json }: Answer): string[] =>
   (json.metadata.managedFields ?? []).map((entry: Record<string, string>) =>
     [entry['manager'], entry['operation'], entry['subresource']].filter(Boolean).join(' '),
@@ -99,7 +99,7 @@ test("kubectl's migration from client-side to server-side apply causes no confli
   assert.deepEqual([applied.code, applied.json.spec.replicas], [200, 2]);
   assert.deepEqual(JSON.parse(applied.json.metadata.annotations[LAST_APPLIED]).spec.replicas, 2);
 
-  // kubectl then transfers the fields of client-side apply, by a patch of the managed fields themselves.
+  // kubectl then takes ownership of the fields that client-side apply owned, by patching `managedFields` directly.
   const entries = applied.json.metadata.managedFields;
   const client = entries.find(({ manager }: { manager: string }) => manager === 'kubectl-client-side-apply');
   const moved = [{ ...client, manager: 'kubectl', operation: 'Apply' }];

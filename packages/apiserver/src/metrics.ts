@@ -1,7 +1,7 @@
 import { Histogram } from './core/histogram.ts';
 import type { RequestInfo } from './core/request-info.ts';
 
-/** Upper bounds in seconds. */
+/** The upper bounds of the latency histogram's buckets, in seconds. */
 const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
 const SERIES_MAX = 5000;

@@ -42,9 +42,9 @@ export interface PipelineDeps {
   readonly dispatch: Handler;
   readonly nonResource: ReturnType<typeof nonResourceHandler>;
   readonly limiter: FlowController;
-  /** Without it, no requests are logged. */
+  /** The audit log. If this is undefined, requests are not audited. */
   readonly audit?: Audit | undefined;
-  /** Without it, no writes are traced. */
+  /** The buffer for trace steps. If this is undefined, writes are not traced. */
   readonly ring?: TraceRing | undefined;
   /** Runs admission for exec, attach and port-forward. */
   readonly admitConnection: (call: Call) => Promise<void>;
@@ -66,7 +66,7 @@ export interface Admitted {
 interface Trace {
   readonly auditId: string;
   readonly receivedMs: number;
-  /** The same moment in monotonic ms. */
+  /** The time at which the request was received, on the monotonic clock. */
   readonly startMs: number;
   record?: AuditRecord | undefined;
   headers?: Readonly<Record<string, string>>;

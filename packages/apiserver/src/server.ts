@@ -179,7 +179,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
 
 type Parts = ReturnType<typeof createParts>;
 
-/** The dependency objects whose store was wrapped by `create`. Without that step, a server would ignore its encryption flags. */
+/** Records the `deps` objects whose store `create` has wrapped. With an unwrapped store, a server would ignore its encryption flags. */
 const wrapped = new WeakSet<ApiServerDeps>();
 
 /** An API server that does not listen on any port. Listeners and tests send their requests to `pipeline`. */

@@ -20,7 +20,10 @@ after(() => api.stop());
 const patch = (path: string, body: object) =>
   api.ask(`PATCH ${path}`, { body, type: 'application/merge-patch+json' });
 
-/** Sends the requests, and returns each event as its type, then the grace period if it is being deleted, then its finalizers. */
+/**
+ * Sends the requests, and returns a summary of each watch event: its type, the grace period if the object is being deleted, and the
+ * object's finalizers.
+ */
 async function eventsOf(
   collection: string,
   ...requests: readonly (string | (() => Promise<unknown>))[]

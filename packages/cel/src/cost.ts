@@ -4,8 +4,8 @@ import type { CallNode, ComprehensionNode, Expression } from './syntax/ast.ts';
 import { type CelType, DYN, isOptional } from './types.ts';
 
 /**
- * The cost of a step in cel-go's units (one takes about 50 ns there). The same formulas are used with the actual sizes of values during
- * evaluation, and with the largest sizes that a schema allows, for an estimate in advance.
+ * The cost of each step in cel-go's units (one unit is about 50 ns in cel-go). The runtime cost and the estimated cost use the same
+ * formulas: the first with the actual sizes of values, and the second with the maximum sizes that the schema allows.
  */
 
 export const COST = { name: 1, list: 10, map: 30, struct: 40 } as const;
@@ -97,7 +97,7 @@ export function formulaOf(name: string, overload: string): Formula | undefined {
   return ownValue(BY_OVERLOAD, overload) ?? ownValue(BY_FUNCTION, name);
 }
 
-/** cel-go estimates these by the size of the argument, although evaluating them costs the size of the target. */
+/** For these overloads, cel-go's cost estimate uses the size of the argument, although the runtime cost uses the size of the target. */
 const ESTIMATED_BY_ARGUMENT = new Set(['starts_with_string', 'ends_with_string']);
 
 interface Estimate {
@@ -106,7 +106,7 @@ interface Estimate {
   readonly size?: number;
   /** The size of each item or value inside. */
   readonly itemSize?: number;
-  /** The schema's type, if the value comes directly from a variable. It has the maximum size. */
+  /** The type that the schema declares, if the value comes directly from a variable. This type specifies the value's maximum size. */
   readonly declared?: CelType | undefined;
 }
 

@@ -68,7 +68,10 @@ const EXPRESSIONS_MAX = 1_000;
 /** Compiles each expression once. */
 export class DeviceSelectors {
   readonly #programs = new Map<string, Program | Error>();
-  /** Informers share equal parts of objects, so one device object can belong to several drivers. */
+  /**
+   * Caches each device's CEL value. The driver is stored too, because informers deduplicate equal objects, so several drivers can share one
+   * device object.
+   */
   readonly #values = new WeakMap<object, { readonly driver: string; readonly value: CelValue }>();
 
   /** Whether the expression selects the device. Throws if it cannot be evaluated, for example because the device lacks an attribute. */

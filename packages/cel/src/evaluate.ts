@@ -192,7 +192,9 @@ function asBool(value: CelValue): boolean {
   return value;
 }
 
-/** `||` if `decisive` is true, `&&` if it is false. If one side decides the result, an error of the other is ignored. */
+/**
+ * Implements `||` if `decisive` is true, and `&&` if it is false. If one operand determines the result, an error in the other is ignored.
+ */
 function either(left: Step, right: Step, decisive: boolean): Step {
   return (run) => {
     const a = attempt(left, run);

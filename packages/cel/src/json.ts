@@ -140,7 +140,7 @@ const SPELLINGS: Readonly<Record<string, string>> = {
   '/': '__slash__',
 };
 
-/** The name of a property as it is written in an expression, or undefined if it cannot be written. */
+/** Escapes a property name for use in a CEL expression. Returns undefined if the name contains characters that cannot be escaped. */
 export function escapeField(name: string): string | undefined {
   if (!/^[A-Za-z_./-][\w./-]*$/.test(name)) return undefined;
   if (isKeyword(name)) return `__${name}__`;

@@ -1,4 +1,4 @@
-/** The types of CEL. Equal simple types are the same object. The types of a schema also have limits for the size of their values. */
+/** CEL's types. Each simple type is a singleton. Types derived from a schema also carry size limits for their values. */
 export interface CelType {
   readonly kind: TypeKind;
   /** For a struct, an opaque type or a type parameter. */

@@ -153,7 +153,7 @@ export const isList = (value: CelValue): value is readonly CelValue[] => Array.i
 
 const LIST_ITEMS = new WeakMap<readonly CelValue[], Pick<CelType, 'listType' | 'listMapKeys'>>();
 
-/** Marks a list as a set or as a map with keys. Such lists are equal in any order. */
+/** Marks a list whose `x-kubernetes-list-type` is `set` or `map`. The order of items is ignored when such lists are compared. */
 export function markList(list: readonly CelValue[], type: CelType): void {
   if (type.listType === 'set' || type.listType === 'map') LIST_ITEMS.set(list, type);
 }
@@ -229,7 +229,7 @@ function areListsEqual(a: readonly CelValue[], b: readonly CelValue[]): boolean 
   return a.every((item) => b.some((other) => isEqual(item, other)));
 }
 
-/** Joins two sets, or two lists with keys, without duplicates. This is the result of `+` for them. */
+/** Implements `+` for lists. Lists whose `x-kubernetes-list-type` is `set` or `map` are merged without duplicates. */
 export function joinLists(a: readonly CelValue[], b: readonly CelValue[]): readonly CelValue[] {
   const kind = LIST_ITEMS.get(a);
   if (kind === undefined) return [...a, ...b];

@@ -1,6 +1,6 @@
 /** Handles stdout and stderr when the reader is slow or exits early, as in `kubelab … | less` and `kubelab … | head`. */
 
-/** With `kubelab up | head` the reader may exit, but the command has to finish its work. */
+/** Ignores EPIPE, so that a command such as `kubelab up | head` finishes its work even after the reader has exited. */
 export function outliveReaders(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', ignoreClosedPipe);
 }

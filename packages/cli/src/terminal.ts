@@ -23,7 +23,7 @@ export function kubelabHere(): string {
 
 /** Rewrites the commands in a message to match how kubelab was started: `./kubelab up` in a checkout, `npx kubelab up` under npx. */
 export function asCalled(message: string): string {
-  // The tutor of a lesson sets this for the commands that are typed inside the lab.
+  // This variable is set for commands that are typed in a lesson's terminal inside the lab.
   if (process.env.KUBELAB_WITHIN_LESSON !== undefined) return message;
   return message.replaceAll(/"kubelab (?=[a-z])/g, () => `"${kubelabHere()} `);
 }
@@ -87,7 +87,7 @@ function partlyStarted(plan: LabPlan): string {
 
 async function taskList(steps: readonly Step[], out: NodeJS.WriteStream) {
   const { Listr, ListrLogger, ProcessOutput } = await import('listr2');
-  // By default, the list is drawn on stdout.
+  // listr2 draws the list on stdout by default, so any other stream needs its own logger.
   const rendererOptions =
     out === process.stdout ? {} : { logger: new ListrLogger({ processOutput: new ProcessOutput(out, out) }) };
   return new Listr(

@@ -5,7 +5,7 @@
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { Composer, CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
 
-/** The parser's time and memory grow much faster with these properties than with the file size. */
+/** Limits on nesting, tokens and aliases, because these increase the parser's time and memory use much faster than the file size does. */
 const NESTING_MAX = 100;
 const TOKENS_MAX = 200_000;
 const ALIASES_MAX = 1000;

@@ -1,4 +1,4 @@
-/** Reads `--config` of a component for which Kubernetes has a configuration file, in YAML or JSON. */
+/** Reads a component's `--config` file in Kubernetes' configuration format, as YAML or JSON. */
 import { createRequire } from 'node:module';
 import type { ConfigFile, FlagSpecs } from '@kubelab/component-base';
 import type * as Yaml from 'yaml';

@@ -8,7 +8,10 @@ interface Context extends RuntimeDeps {
   readonly onStop: (stop: () => void) => void;
 }
 
-/** Connects a component that runs on every node. Its instances spread over the API servers, and the client closes when it stops. */
+/**
+ * Creates the API client for a component that runs on every node. These clients are spread over the API servers, and each is closed when
+ * its component stops.
+ */
 export async function connectFromNode({ flags, onStop, clock, log, random }: Context, userAgent: string) {
   const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
   const client = createClient({ ...config, spreads: true }, { clock, log, random });

@@ -44,7 +44,10 @@ export function tokenOfFile(file: string, clock: Clock): () => Promise<string | 
   };
 }
 
-/** Runs the program now and whenever its credential has expired. Concurrent requests share one run. */
+/**
+ * Returns a function that gets a credential from an exec plugin. The plugin is run again when the credential expires, and concurrent
+ * requests share one run.
+ */
 export function credentialOfProgram(
   exec: ExecConfig,
   { folder, cluster, clock }: { readonly folder: string; readonly cluster: object; readonly clock: Clock },

@@ -224,7 +224,7 @@ async function openTransport(url: string, config: ClientConfig): Promise<Transpo
   return (await import('./transport/rest.ts')).restTransport(url, config);
 }
 
-/** This is a function because the compiler assumes that a property does not change after it has been checked. */
+/** A function is needed here, because TypeScript's narrowing would assume that `signal.aborted` cannot change after it has been checked. */
 function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }

@@ -52,7 +52,7 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
   const user = config.users?.find(({ name }) => name === context.user)?.user ?? {};
   if (cluster['insecure-skip-tls-verify'] === true) throw wrong('insecure-skip-tls-verify is not supported');
 
-  // Kubernetes' own clients no longer support any other provider.
+  // Kubernetes' own clients no longer support any auth provider other than `oidc`.
   const provider = user['auth-provider'];
   if (provider !== undefined && provider.name !== 'oidc')
     throw wrong(`no Auth Provider found for name "${provider.name}"`);

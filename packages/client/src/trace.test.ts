@@ -17,7 +17,9 @@ import { done, type Result } from './types.ts';
 
 const runtime = { random: seededRandom(1), log: silentLogger };
 
-/** A ConfigMap controller. `passes` records each pass's key and the causes that it sees after a short delay. */
+/**
+ * Starts a ConfigMap controller. For each reconcile call, `passes` records the key and the trace causes that it sees after a short delay.
+ */
 async function startController(results: (() => Result)[] = []) {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });

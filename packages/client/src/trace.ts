@@ -75,7 +75,7 @@ export function currentCauses(): readonly Cause[] {
   return running.getStore()?.causes ?? NO_CAUSES;
 }
 
-/** If there are too many causes, keeps the first, which is usually the user's own write, and the newest. */
+/** Merges two lists of causes. If there are too many, it keeps the newest ones and the first, which is usually the user's own write. */
 export function joinCauses(known: readonly Cause[] | undefined, more: readonly Cause[]): readonly Cause[] {
   if (known === undefined || known.length === 0) return more;
   const all = [

@@ -86,7 +86,7 @@ export interface KubeClient {
     type: ResourceType<T>,
     ref: ObjectRef,
     patch: unknown,
-    /** `force`: an apply takes over fields that other managers have set. */
+    /** With `force`, a server-side apply takes ownership of fields that other field managers own. */
     options?: WriteOptions & { readonly type?: PatchType; readonly force?: true },
   ): Promise<T>;
   delete<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: DeleteOptions): Promise<void>;

@@ -1,6 +1,6 @@
 import { isTuned } from './tuning.ts';
 
-/** The disk counts as slow when slow calls outnumber fast ones by this much, so an occasional slow call is ignored. */
+/** The disk counts as slow once there have been this many more slow calls than fast ones, so an occasional slow call is ignored. */
 const SLOW_COUNT_MAX = 4;
 const SKIPPED_MIN = 8;
 const SKIPPED_MAX = 256;

@@ -7,7 +7,7 @@ declare const WebAssembly: {
 
 /** The largest unit that disks and file systems require direct writes to be aligned to. */
 const BLOCK_BYTES = 4096;
-/** Logs are written sequentially, so this reads ahead. Each read costs as much as an unsynced write. */
+/** How much to read ahead. Logs are written sequentially, and each read costs as much as an unsynced write. */
 const READ_BYTES = 32 * 1024;
 /** The buffer size for one write, including the padding to whole blocks at both ends. */
 const ROOM_BYTES = 128 * 1024;

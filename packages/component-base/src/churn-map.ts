@@ -1,4 +1,4 @@
-/** The Map is replaced once this many entries, plus its current size, have been added to it. */
+/** The Map is replaced once the number of entries added to it reaches its current size plus this value. */
 const ADDED_MIN = 64;
 
 /**

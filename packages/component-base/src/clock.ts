@@ -24,7 +24,7 @@ export function rfc3339Micro(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 23)}000Z`;
 }
 
-/** Periods longer than this are not aligned to the clock. Large clusters use them, and there the load must be spread out. */
+/** Periods longer than this are not aligned to the wall clock, because large clusters use long periods and need their load spread out. */
 const BEAT_MS_MAX = 1000;
 
 /**

@@ -6,5 +6,8 @@ export const DEFAULT_SERVICE_CIDRS = { IPv4: '10.96.0.0/16', IPv6: 'fd00:10:96::
 export const DEFAULT_CLUSTER_DNS = '10.96.0.10';
 export const DEFAULT_CLUSTER_DOMAIN = 'cluster.local';
 
-/** Where a CRI runtime pulls loaded images from its kubelet. The runtime has to allow this registry without TLS, so the port is fixed. */
+/**
+ * The address of the kubelet's local registry, from which a CRI runtime pulls loaded images. The port is fixed, because the runtime must be
+ * configured to allow this registry without TLS.
+ */
 export const ARCHIVE_REGISTRY = { host: '127.0.0.1', port: 10_260 } as const;

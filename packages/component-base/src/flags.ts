@@ -72,7 +72,7 @@ export function parseFlags<const S extends FlagSpecs>(specs: S, input: ParseInpu
   return resolveFlags(specs, given, input);
 }
 
-/** One occurrence of a flag. `value` is set if it is part of the same word, and `typed` names the flag in error messages. */
+/** One occurrence of a flag. `value` is set if it is in the same argument, as in `--name=value`. `typed` is the flag as shown in errors. */
 export interface FlagWord {
   readonly name: string;
   readonly value?: string | undefined;
@@ -80,7 +80,7 @@ export interface FlagWord {
 }
 
 export interface CommandLineSyntax {
-  /** Reads a word that starts with a single dash. The default follows pflag, the flag library of kubectl, kind and etcdutl. */
+  /** Parses an argument that starts with a single dash. The default follows pflag, the flag library of kubectl, kind and etcdutl. */
   readonly shortFlags?: (specs: FlagSpecs, word: string) => Iterable<FlagWord>;
   /** Whether booleans may also be written as `1`, `T`, `False` and so on. */
   readonly hasGoBooleans?: boolean;

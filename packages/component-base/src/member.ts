@@ -52,7 +52,7 @@ export interface ComponentOptions<S extends FlagSpecs> {
   start(context: ComponentContext<S>): Promise<void>;
 }
 
-/** Either plain flags to start with, or a text to print instead, such as the help. */
+/** Either the arguments to start the component with, or a text to print instead of starting it, such as the help. */
 export type Arguments = { readonly argv: readonly string[]; readonly notices: readonly Notice[] } | string;
 
 /** A message to log as soon as the logger exists. */

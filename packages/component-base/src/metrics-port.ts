@@ -1,4 +1,4 @@
-/** A metrics port for processes that are not API clients. The others use `serveSecurely`. */
+/** Serves metrics for processes that have no API client. Components that have one use `serveSecurely`. */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from 'node:https';
@@ -32,7 +32,7 @@ export interface MetricsPortOptions {
   metrics?(): readonly MetricFamily[];
 }
 
-/** Loaded with the first connection, because most labs are never scraped and the module takes memory in every process. */
+/** Loads `node:https` on the first connection, because most labs are never scraped and the module takes memory in every process. */
 const https = () => process.getBuiltinModule('node:https');
 
 const ANSWER_MS = 5_000;
@@ -71,7 +71,7 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
     send(response, 200, metricsText(families), METRICS_CONTENT_TYPE);
   }
 
-  /** 200, 401 or 403. Throws when no API server answers. */
+  /** Asks an API server whether the caller may access `path`, and returns 200, 401 or 403. Throws if no API server responds. */
   async function accessCode(authorization: string | undefined, path: string): Promise<number> {
     if (authorization === undefined) return 401;
     let failure: unknown = new Error('no API server is known');

@@ -102,8 +102,8 @@ function realFile(handle: FileHandle, path: string): DiskFile {
 }
 
 /**
- * A write that takes longer than this should have used another thread. Switching threads costs 60 µs on an idle machine and several times
- * as much on a busy one, where fast disks also seem slower.
+ * A synchronous write that takes longer than this counts as slow: running it in another thread would have been better. Switching threads
+ * costs 60 µs on an idle machine, and several times as much on a busy one, where fast disks also seem slower.
  */
 const QUICK_WRITE_MS = 0.5;
 /** Shared by the whole process, because a blocking write delays all its components, and their files are usually on the same disk. */

@@ -1,7 +1,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Random } from './random.ts';
 
-/** The machine's randomness. */
+/** The production implementation of `Random`, which is not seeded. */
 export const realRandom: Random = {
   float: () => Math.random(),
   int: (below) => Math.floor(Math.random() * below),

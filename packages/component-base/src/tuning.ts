@@ -21,6 +21,6 @@ export function freeCompilationsEarly(): void {
  */
 export function keepHeapSmall(): void {
   const flag = '--heap-growing-percent=';
-  // A large lab starts its control plane with a larger value.
+  // Do not override the flag if it is already set, because a large lab starts its control plane with a larger value.
   if (!process.execArgv.some((word) => word.startsWith(flag))) setFlagsFromString(`${flag}33`);
 }

@@ -57,7 +57,7 @@ async function start(seed: number, leaders: number): Promise<Harness> {
   };
 }
 
-/** Simulates kubelets, which start new pods and end deleted ones. `share` decides which pods are processed this time. */
+/** Simulates kubelets: starts new pods and removes deleted ones. A pod is skipped in this call if `share` returns false. */
 function kubelets({ client, clock }: Harness, share: () => boolean): void {
   for (const pod of client.objects(Pod)) {
     const key = `${pod.metadata.namespace}/${pod.metadata.name}`;

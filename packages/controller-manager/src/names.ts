@@ -1,6 +1,6 @@
 /** The spellings of controller names: upstream's current and legacy names, and those in this process's log and metrics. */
 
-/** Maps the keys of alternative names to the key of the name in `controllers.ts`. Hyphens and "controller" are already stripped. */
+/** Maps alternative controller names to the names in `controllers.ts`. Both are normalized, without hyphens and the word "controller". */
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['csrapproving', 'certificatesigningrequestapproving'],
   ['csrcleaner', 'certificatesigningrequestcleaner'],

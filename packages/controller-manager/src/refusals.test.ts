@@ -109,7 +109,7 @@ test('a Deployment still counts its pods when scaling its ReplicaSet is rejected
     client.find(Deployment, KEY)?.metadata.annotations?.['deployment.kubernetes.io/revision'],
     '1',
   );
-  // Any other write of the annotation would increment the generation.
+  // The annotation must only be written through the status subresource, because a normal update would increment the generation.
   assert.ok(
     client
       .writes()

@@ -29,7 +29,7 @@ export interface Registration {
    * `apiserver/src/authz/policy/controllers.ts`.
    */
   readonly account?: string;
-  /** A ClusterRole that it needs and that upstream's API server does not create. */
+  /** A ClusterRole that the controller needs, but that upstream's API server does not create. */
   readonly ownRole?: string;
   /** Returns undefined if the controller is not configured. */
   readonly make: (deps: ControllerDeps, options: ControllerManagerOptions) => ControllerSpec | undefined;

@@ -35,7 +35,7 @@ export class Injector implements Interceptor, Injection {
   readonly killOperator: () => void;
   phase: Phase = 'armed';
   revision: number | undefined;
-  /** When the fault began, and when its `until` change occurred. */
+  /** The times at which the fault began and at which the change `fault.until` occurred. */
   startMs = Infinity;
   untilMs = Infinity;
   /** When a slow watch last delivered an event. */
@@ -79,7 +79,7 @@ export class Injector implements Interceptor, Injection {
       this.untilMs = Math.min(this.untilMs, change.atMs);
   }
 
-  /** Returns whether the fault was waiting for a quiet cluster. */
+  /** Tells the fault that the cluster is quiet. Returns true if the fault was waiting for that. */
   onQuiet(): boolean {
     if (this.phase !== 'armed' || this.hooks.onQuiet === undefined) return false;
     this.hooks.onQuiet();
@@ -203,7 +203,7 @@ export class Injector implements Interceptor, Injection {
   }
 
   isBehind({ query }: ApiRequest): boolean {
-    // A streaming list starts with the current state, whatever revision it names.
+    // A streaming list always starts with the current state, regardless of its resourceVersion.
     if (isOn(query, 'sendInitialEvents')) return false;
     const from = Number(query.get('resourceVersion'));
     return from > 0 && from < (this.revision ?? 0);

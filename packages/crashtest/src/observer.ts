@@ -171,7 +171,10 @@ export class Observer implements Disposable {
     this.#watched.delete(resource);
   }
 
-  /** A reset ends all watches. They share one probe, because a TLS handshake for each kind and retry would slow down the server's start. */
+  /**
+   * Waits until the API server responds again after a cluster reset has ended all watches. The watches share one probe, because a TLS
+   * handshake for each kind and retry would slow down the server's startup.
+   */
   #untilServing(): Promise<void> {
     const isServing = () =>
       this.client.raw('get', '/version').then(

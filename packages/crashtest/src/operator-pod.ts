@@ -1,4 +1,4 @@
-/** The interface through which an operator's process gets what its pod would have had. */
+/** The interface that gives an operator's local process the volumes, credentials and network routes that it would have in a pod. */
 import type { ApiRequest } from './core/wire.ts';
 import type { Observer } from './observer.ts';
 import type { Proxy } from './proxy.ts';
@@ -9,7 +9,7 @@ export interface Launch {
 }
 
 export interface OperatorPod {
-  /** Installs the operator in an empty cluster, and calls `setup` on the way. Returns the token of its service account. */
+  /** Installs the operator in an empty cluster, and calls `setup` as part of that. Returns the token of the operator's service account. */
   install(observer: Observer, setup: () => Promise<void>): Promise<string>;
   /** Whether the pod mounts an empty Secret that the operator is expected to fill with a certificate. */
   readonly lacksCertificate: boolean;
@@ -19,7 +19,7 @@ export interface OperatorPod {
   launch(local: Launch): Promise<Launch>;
   /** Updates volumes, routes and readiness. Called many times a second. */
   sync(): Promise<void>;
-  /** Undefined once the operator serves its webhooks. */
+  /** Why the pod is not ready. Undefined once the operator serves its webhooks. */
   readonly whyNotReady: string | undefined;
   onForbidden(request: ApiRequest): void;
 }

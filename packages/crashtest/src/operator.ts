@@ -59,7 +59,7 @@ export class Operator implements AsyncDisposable {
     return (this.#wasReady ||= idleMs >= waitMs && this.#pod?.whyNotReady === undefined);
   }
 
-  /** What the operator's pod is waiting for, once the operator has sent a request. */
+  /** Why the operator's pod is not ready. Undefined until the operator has sent its first request. */
   get whyNotReady(): string | undefined {
     return this.#reads.size === 0 ? undefined : this.#pod?.whyNotReady;
   }

@@ -13,7 +13,7 @@ const PIPES_MS = 200;
 const WITH_WATCHDOG = '( (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & ); exec "$@" 3<&-';
 
 export class Program implements AsyncDisposable {
-  /** The end of stdout and stderr. */
+  /** The most recent output on stdout and stderr. */
   output = '';
   /** Set once the program has exited, for example to `exited with code 1`. */
   end: { readonly isSuccess: boolean; readonly text: string } | undefined;

@@ -25,12 +25,15 @@ interface Options {
   readonly accepted?: string;
   readonly attempts?: number;
   readonly jobs?: number;
-  /** What one confirmation is expected to take. The budget is one hour. */
+  /** The estimated time to confirm one symptom. The total time budget is one hour. */
   readonly repeatMs?: number;
   readonly late?: string;
 }
 
-/** The runs have the prepared results in this order. The budget ends at `budget`, and the user interrupts at `interrupt`. */
+/**
+ * Runs a search whose trials return the results in `runs`, in order. The entry `budget` simulates the end of the time budget, and the entry
+ * `interrupt` simulates an interruption by the user.
+ */
 async function searched(
   faults: readonly Fault[],
   runs: (Partial<Trial> | 'budget' | 'interrupt')[],
@@ -156,7 +159,7 @@ test('new trials pause when the rest of the budget is needed for confirming, and
 test('a symptom that does not repeat leaves time to confirm the other suspects', async () => {
   const runs = [missing('Secret x'), missing('Secret y'), {}, missing('Secret y')];
   const options = {
-    // Time gets short once both trials have run.
+    // After both trials have run, raise the estimate so that the remaining budget is tight.
     get repeatMs() {
       return runs.length > 2 ? 0 : 2_000_000;
     },

@@ -11,7 +11,7 @@ import type { Trial } from './trial.ts';
 type Runner = Pick<Session, 'trial' | 'evidenceOf' | 'hastyMs' | 'isLate' | 'repeatMs'>;
 
 export interface SearchOptions {
-  /** Each one runs one trial at a time, on its own cluster. */
+  /** Each session runs one trial at a time, on its own cluster. */
   readonly sessions: readonly Runner[];
   readonly faults: readonly Fault[];
   readonly generalize: (id: string) => string;
@@ -26,19 +26,19 @@ export interface SearchOptions {
   onStep(step: 'Suspected' | 'Confirming' | 'Found', finding: Finding): Promise<void>;
 }
 
-/** The symptoms of one run, which no earlier run of its trial has shown. */
+/** A finding that is not confirmed yet: symptoms from one run that no earlier run of the same trial showed. */
 type Suspect = Finding & { readonly trial: TrialResult };
 
 interface Attempt {
   readonly run: Trial;
-  /** The symptoms that count and are not accepted. */
+  /** The significant symptoms that are not listed in the `--accepted` file. */
   readonly symptoms: readonly Symptom[];
-  /** Undefined if those symptoms decide the result. */
+  /** The result of the attempt. Undefined if `symptoms` may be a finding, which the caller then decides. */
   readonly verdict: Pick<TrialResult, 'result' | 'detail'> | undefined;
 }
 
 const REPEATS_MAX = 3;
-/** A replay has the last of these results that any attempt has. */
+/** Ordered by precedence, lowest first. The result of a replay is the highest result of any of its attempts. */
 const VERDICTS: readonly TrialResult['result'][] = ['passed', 'accepted', 'finding'];
 
 export class Search {
@@ -48,7 +48,7 @@ export class Search {
   readonly #findings: Finding[] = [];
   readonly #suspects: Suspect[] = [];
   readonly #unconfirmed: Suspect[] = [];
-  /** The suspects whose repeats have begun. */
+  /** The unconfirmed findings for which confirmation runs have started. */
   readonly #repeated: Suspect[] = [];
   readonly #failure = new AbortController();
   readonly #signal: AbortSignal;
@@ -98,7 +98,7 @@ export class Search {
     }
   }
 
-  /** Also valid after an interruption. The symptoms that were not seen twice are intermittent. */
+  /** Returns the results so far, even after an interruption. Symptoms that were seen only once are reported as intermittent. */
   result(): Pick<Report, 'findings' | 'intermittent' | 'trials'> {
     const intermittent: Finding[] = [];
     for (const suspect of this.#suspects) {
@@ -140,7 +140,7 @@ export class Search {
     this.#options.onTrial(trial);
   }
 
-  /** Keeps the evidence of a run, because no other run may show its symptoms. */
+  /** Records an unconfirmed finding. Its evidence is collected now, because the symptoms may never occur again. */
   async #suspect(
     session: Runner,
     trial: TrialResult,
@@ -165,12 +165,13 @@ export class Search {
     const { budget, generalize } = this.#options;
     const { trial } = suspect;
     if (this.#merge(trial, suspect.symptoms)) return;
-    // An earlier repeat may have shown that these differences also appear without a fault.
+    // An earlier confirmation run may have shown that these differences also appear without a fault.
     if (suspect.symptoms.every((symptom) => session.isLate(symptom)))
       return void Object.assign(trial, { result: 'passed', detail: undefined });
     const earlier = budget.aborted ? sameCause(this.#repeated, suspect, generalize) : undefined;
     if (earlier !== undefined) {
-      // The same symptom went away with more time in another trial, and no time is left to check this one.
+      // In another trial, this symptom disappeared with longer timeouts. No time is left to check that here, so report the trial as not
+      // tried.
       if (earlier.trial.result === 'passed') trial.result = 'not-tried';
       return;
     }
@@ -185,7 +186,7 @@ export class Search {
     let seen = suspect.symptoms;
     for (let left = limit; left > 0 && (left === REPEATS_MAX || this.#hasTime(session)); left--) {
       const { run, symptoms: all, verdict } = await this.#attempt(session, trial, 'patient', this.#signal);
-      // Waiting longer only explains the symptoms of the first run, because the others have had that time.
+      // A slow operator can only explain the symptoms of the first run, because later runs already use the long timeouts.
       const wasSlow = run.longestSilenceMs > session.hastyMs && seen === suspect.symptoms;
       const isExplained = (symptom: Symptom) => session.isLate(symptom) || (wasSlow && canHeal(symptom));
       if (verdict !== undefined) {
@@ -206,7 +207,8 @@ export class Search {
       const [main] = rest;
       const hasFailed = common.some(({ type }) => type === 'workload-failed');
       if (main === undefined || main !== suspect.symptoms[0] || hasFailed || isExplained(main)) return;
-      // Only lesser symptoms were repeated. The main one stays a suspect, with a trial of its own that the report does not count.
+      // Only secondary symptoms were reproduced. Keep trying to confirm the main symptom, with a copy of the trial that the report does not
+      // count.
       const own: Suspect = { ...suspect, symptoms: rest, trial: { ...trial, result: 'not-repeated' } };
       this.#suspects.push(own);
       return this.#repeat(session, own, left - 1, [...known, ...common]);

@@ -33,7 +33,7 @@ export interface SessionOptions {
   readonly subject: Subject;
   readonly cluster: Cluster;
   readonly sandbox: Sandbox;
-  /** Without it, the operator runs as the administrator, and gets only a kubeconfig. */
+  /** If this is undefined, the operator runs as the administrator and gets only a kubeconfig. */
   readonly pod?: OperatorPod | undefined;
   /** Replaces the default time that an operator gets to recover. */
   readonly settleMs: number | undefined;
@@ -48,7 +48,7 @@ export interface SessionOptions {
 }
 
 const UNDISTURBED_RUNS = 3;
-/** The first run waits longest, to find the operator's timers. */
+/** The first run waits the longest for further changes, to detect work that the operator starts from a timer. */
 const FIRST_QUIET_MS = 6000;
 const FIRST_START_MS = 60_000;
 const QUIET_MS = 400;
@@ -161,7 +161,7 @@ export class Session implements Disposable {
     return runsMs.reduce((sum, ms) => sum + ms + (settleMs ?? PATIENCE_MS.afterError), 0);
   }
 
-  /** Whether a run without a fault also shows this difference if it waits as long as a repeated trial. */
+  /** Whether the symptom also appears without a fault, in a run that uses the long timeouts of a repeated trial. */
   isLate(symptom: Symptom): boolean {
     return this.#lateKeys?.has(keyOfSymptom(symptom)) === true;
   }
@@ -266,7 +266,10 @@ export class Session implements Disposable {
     return this.#connection;
   }
 
-  /** Lets the operator create its certificate, which would otherwise take seconds of every run. A failure shows in the first run. */
+  /**
+   * Starts the operator once so that it creates its certificate, which would otherwise add seconds to every run. If this fails, the first
+   * run reports the problem.
+   */
   async #startOnce(connection: { upstream: ClientConfig; observer: Observer }): Promise<void> {
     const known = { ignores: this.#ignores, pace: UNKNOWN_PACE, startup: undefined };
     await using supervision = new Supervision({ ...this.#options, ...connection, ...known });

@@ -51,7 +51,10 @@ export class Supervision implements AsyncDisposable {
   readonly workloadMs: [number, number] = [Infinity, Infinity];
   /** The last change that counted as activity. */
   lastChange: Change | undefined;
-  /** The longest silence before such a change, without the time that every trial waits for the workload, the fault or a restart. */
+  /**
+   * The longest idle time before a change that counted as activity. Time spent waiting for the workload, the fault or a restart is
+   * excluded.
+   */
   longestSilenceMs = 0;
 
   readonly #options: SupervisionOptions;
@@ -77,7 +80,7 @@ export class Supervision implements AsyncDisposable {
     observer.onChange = (change) => this.#onChange(change);
   }
 
-  /** The operator itself starts in the first `waitUntil`. */
+  /** Starts the proxy and writes the operator's kubeconfig. The operator itself is started by the first call of `waitUntil`. */
   async startProxy(): Promise<void> {
     const { upstream, sandbox } = this.#options;
     this.#proxy = this.#stack.use(await startProxy(upstream, this.injector));
@@ -153,7 +156,10 @@ export class Supervision implements AsyncDisposable {
     return this.workload?.end?.isSuccess === false && endedDuringFault && this.#exitCount === 0;
   }
 
-  /** When the operator saw deleted objects. After the release, it needs a moment to process the events that it has missed. */
+  /**
+   * The period during which the operator saw deleted objects. It extends slightly past the end of the fault, because the operator needs
+   * time to process the events that it missed.
+   */
   get staleMs(): [number, number] | undefined {
     const { hooks, startMs } = this.injector;
     return hooks.showsDeletedObjects ? [startMs, this.#faultMs.released + HOLD_MS] : undefined;

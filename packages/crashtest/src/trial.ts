@@ -13,9 +13,12 @@ import { Program } from './program.ts';
 import { Supervision, type SupervisionOptions } from './supervision.ts';
 
 export interface TrialOptions extends SupervisionOptions {
-  /** The differences that also appear in a run without a fault, if it waits as long. */
+  /** The symptom keys of differences that also appear without a fault, in a run that uses the same long timeouts. */
   readonly lateKeys: ReadonlySet<string> | undefined;
-  /** If an undisturbed run has made fewer writes than this since the workload started, it waits as if it had symptoms. */
+  /**
+   * The number of operator writes that a baseline run expects after the workload starts. With fewer writes, the run keeps waiting as if it
+   * had symptoms.
+   */
   readonly writesMin?: number;
   /** How long a cluster without symptoms must stay unchanged to count as settled. */
   readonly quietMs: number;
@@ -41,7 +44,7 @@ export interface Trial {
   readonly isInconclusive: boolean;
   /** How long the cluster had been quiet at the end. */
   readonly waitedMs: number;
-  /** The longest unusual pause after which the cluster changed again. */
+  /** The longest idle time before a further change, not counting the workload's usual pauses. */
   readonly longestSilenceMs: number;
   readonly startup: Startup;
   readonly operatorLog: string;

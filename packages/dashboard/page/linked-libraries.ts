@@ -7,7 +7,7 @@ import { globSync, readFileSync } from 'node:fs';
  */
 export const LIBRARIES_ORIGIN = 'https://cdn.jsdelivr.net';
 
-/** The file of each module that the UI imports, below its package's folder. */
+/** Maps each module that the UI imports to its file, relative to the package's folder. */
 const ENTRIES = {
   preact: 'dist/preact.mjs',
   'preact/hooks': 'hooks/dist/hooks.mjs',
@@ -15,7 +15,7 @@ const ENTRIES = {
   'preact/jsx-runtime': 'jsx-runtime/dist/jsxRuntime.mjs',
   yaml: 'browser/index.js',
 };
-/** Files that the entries import in turn. */
+/** Further files that the files in `ENTRIES` import. */
 const FURTHER_FILES = { yaml: 'browser/dist/**/*.js' };
 
 export const LINKED_MODULES = Object.keys(ENTRIES);

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createAuthority, issueCertificate, kubeconfigText } from '@kubelab/pki';
 
-/** The test chooses the authorization modes, and all of them allow this group. */
+/** Use the group `system:masters`, because it is authorized regardless of which authorization modes the test chooses. */
 const organizations = ['system:masters'];
 
 export type Credentials = Awaited<ReturnType<typeof createCredentials>>;

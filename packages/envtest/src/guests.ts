@@ -100,7 +100,10 @@ async function untilWorking(context: Context, { server, nodes, credentials }: Cl
   }
 }
 
-/** A kubelet publishes the port from its flag. If another program takes the port first, startup fails and envtest retries. */
+/**
+ * Finds a free port in advance, because a kubelet publishes the port from its flag. If another program takes the port first, startup fails
+ * and envtest retries.
+ */
 async function freePort(): Promise<number> {
   const probe = createServer().listen(0, '127.0.0.1');
   await once(probe, 'listening');

@@ -19,7 +19,7 @@ type Context = ComponentContext<typeof imagesFlags>;
 /** Handles a request on the image server's port, or returns undefined to leave it to the image server. */
 type OtherRoutes = (request: IncomingMessage, response: ServerResponse) => Promise<void> | undefined;
 
-/** The lab's image server and registry. It is the only member with access to the socket of the host's engine. */
+/** The lab's image server and registry. It is the only component with access to the socket of the host's container engine. */
 export const images: ComponentOptions<typeof imagesFlags> = {
   name: 'images',
   summary: "Serves images to nodes, from the lab's archives or from the host's container engine.",

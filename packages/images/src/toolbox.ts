@@ -28,7 +28,7 @@ const mtime = new Date(0);
 interface Contents {
   /** The machine's files by their paths in the image. */
   readonly files: ReadonlyMap<string, string>;
-  /** Programs that are not copied from the machine as they are, by their paths in the image. */
+  /** Programs that are generated or modified instead of being copied from the machine, keyed by their paths in the image. */
   readonly generated: ReadonlyMap<string, Buffer>;
   /** The names of the BusyBox applets. */
   readonly applets: readonly string[];

@@ -9,7 +9,7 @@ import { tryRun } from '@kubelab/lab/processes';
 /** The copy of BusyBox that the applets link to. BusyBox requires that its name starts with "busybox". */
 export const APPLETS_PROGRAM = 'busybox-applets';
 
-/** The table of applets is sorted, so each new name must sort at the same position as the old one. */
+/** New names for BusyBox applets. BusyBox's applet table is sorted, so each new name must sort at the same position as the old one. */
 const RENAMED: Readonly<Record<string, string>> = { busybox: 'busybo~', wget: 'wge~' };
 
 /**

@@ -10,7 +10,7 @@ interface Loaded {
   readonly context: SecureContext | undefined;
 }
 
-/** Chooses the Secret for a host, as `namespace/name`. `soFar` is the previous choice, which it may override. */
+/** Returns the TLS Secret for a host, as `namespace/name`. `soFar` is the Secret chosen so far, which this function may override. */
 type SecretChoice = (host: string, soFar: string | undefined) => string | undefined;
 
 /** Certificates by host name, from the Secrets that Ingresses refer to. A changed Secret is used from the next connection on. */

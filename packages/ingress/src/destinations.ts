@@ -77,7 +77,7 @@ function targetKey({ host, port }: Target): string {
 
 /** Round-robin load balancing over the endpoints of each upstream. */
 export class RoundRobin {
-  /** The number of requests of each upstream. */
+  /** The number of requests sent to each upstream so far. */
   readonly #turns = new Map<string, number>();
 
   /** All endpoints, beginning with the one whose turn it is. */

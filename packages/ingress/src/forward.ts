@@ -25,7 +25,7 @@ export interface Outgoing {
 
 export interface Answer {
   readonly response: IncomingMessage;
-  /** Only set for a protocol switch: the client's connection, and the data that was already received. */
+  /** Only set if the backend switched protocols: the connection to the backend, and the data already received on it. */
   readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer } | undefined;
 }
 

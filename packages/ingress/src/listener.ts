@@ -1,4 +1,4 @@
-/** An open port, and the port number that routes use to refer to it. */
+/** Describes the port on which a connection arrived. `port` is the number that routes use to refer to it. */
 export interface Listener {
   readonly port: number;
   readonly isTls: boolean;

@@ -11,7 +11,7 @@ export class PortFront {
   readonly #server: Server;
   readonly #behind: () => readonly Server[];
 
-  /** `behind` returns the servers to which `meet` passes connections. */
+  /** `meet` is called with each new connection and passes it to a server. `behind` returns those servers. */
   constructor(meet: (socket: Socket) => void, behind: () => readonly Server[] = () => []) {
     this.#behind = behind;
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {

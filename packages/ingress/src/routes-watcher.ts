@@ -7,7 +7,7 @@ import type { RouteTable } from './core/routes.ts';
 import type { IngressDeps } from './deps.ts';
 import { IngressEvents, missingClassNotice, noticesOf } from './ingress-events.ts';
 
-/** Every node notices a missing status. Each waits a random time up to this limit, so that usually only one writes it. */
+/** The maximum random delay before a status write. The controller runs on every node, and the delay usually lets just one of them write. */
 const STATUS_DELAY_MS = 2000;
 
 /** Maintains the table of Ingress routes. */

@@ -88,7 +88,7 @@ export class IngressServer {
     this.#requests.close();
   }
 
-  /** Serves HTTP/1.1, and HTTP/2 with prior knowledge, as gRPC clients use it. */
+  /** Creates a port without TLS that serves HTTP/1.1 and HTTP/2. HTTP/2 requires prior knowledge (h2c), which is what gRPC clients use. */
   createPlainPort(listener: Listener): PortFront {
     const http1 = http.createServer();
     this.#serveHttp1(http1, listener);

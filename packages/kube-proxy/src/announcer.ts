@@ -10,7 +10,7 @@ export interface AnnouncerDeps extends NodeDeps {
   readonly addresses: NodeAddresses;
 }
 
-/** The load balancer addresses that this node's network interface currently has. */
+/** Lists, adds and removes the load balancer addresses on this node's network interface. */
 export interface NodeAddresses {
   list(): Promise<readonly string[]>;
   add(address: string): Promise<void>;

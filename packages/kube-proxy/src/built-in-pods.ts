@@ -9,7 +9,10 @@ export interface BuiltInPod {
   readonly container: string;
 }
 
-/** Reports the node's built-in pods whenever one changes. It takes kube-proxy's flags, whose identity may watch pods. */
+/**
+ * A component that reports the node's built-in pods whenever one changes. It uses kube-proxy's flags, because kube-proxy's identity is
+ * allowed to watch pods.
+ */
 export function builtInPods(onPods: (pods: readonly BuiltInPod[]) => void): ComponentOptions<typeof flags> {
   return {
     name: 'built-in-pods',

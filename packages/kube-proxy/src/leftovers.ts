@@ -13,7 +13,7 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
   async iptables(settings) {
     const prefix = toolPrefix(settings);
     const saved = await runTool(`${prefix}-save`, []);
-    // Upstream's kube-proxy has no chain with this name, so the check ensures that upstream's chains are left alone.
+    // Only this proxy creates the KUBE-REFUSE chain. Without it, any existing chains belong to upstream's kube-proxy and must be kept.
     if (!saved.includes(':KUBE-REFUSE ')) return;
     for (const [table, chain, rule] of HOOKS)
       await succeeds(prefix, ['--wait', '5', '--table', table, '--delete', chain, ...rule.split(' ')]);

@@ -105,7 +105,10 @@ export function userspaceMode({
   };
 }
 
-/** Adds and removes a chain with the extensions that the rules use. With `--test`, the legacy tool would not ask the kernel. */
+/**
+ * Checks for iptables support by adding and removing a chain that uses the required extensions. `--test` is not enough, because the legacy
+ * tool does not contact the kernel in that mode.
+ */
 async function hasIptables(prefix: string): Promise<boolean> {
   const restore = (...lines: readonly string[]) =>
     succeeds(

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { after, suite, test } from 'node:test';
 
 const NAMESPACE = `kubelab-address-test-${process.pid}`;
-/** Only enters the network namespace, as a node does, so /sys still shows the machine's interfaces. */
+/** This program enters only the network namespace, as a node does, so /sys still shows the host's interfaces. */
 const PROGRAM = `
   import { addressesOf } from ${JSON.stringify(new URL('./node-addresses.ts', import.meta.url).href)};
   const addresses = addressesOf('198.51.100.1');

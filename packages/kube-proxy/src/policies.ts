@@ -59,7 +59,10 @@ export class Policies {
     if (this.#watching === undefined) await Promise.all(this.#keepers.map((keeper) => keeper.sync()));
   }
 
-  /** Rules from an incomplete cache would cut allowed connections. Until it is filled, the rules of an earlier process are kept. */
+  /**
+   * Updates the rules once the caches have synced. Until then the existing rules are kept, because rules built from an incomplete cache
+   * would block allowed connections.
+   */
   #changed(): void {
     if (this.#watching === undefined || this.#watching.hasSynced())
       for (const keeper of this.#keepers) keeper.changed();

@@ -6,7 +6,7 @@ import type { Clock, Timer } from '@kubelab/component-base';
 import type { ServicePort } from './core/services.ts';
 
 const GATHER_MS = 500;
-/** How long reports pause after a rejection. Upstream's API server does not have this endpoint. */
+/** How long to pause reporting after the API server rejects a report. Upstream's API server does not have this endpoint. */
 const REFUSED_PAUSE_MS = 600_000;
 
 /** Tells the API server which writes have changed the rules of a Service, for `kubelab trace`. A report that fails is dropped. */

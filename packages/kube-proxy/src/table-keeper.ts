@@ -4,7 +4,7 @@ import { diffScript, fullScript, isEmpty, removalScript, type RuleSet } from './
 export interface TableKeeperOptions<Rules> {
   /** The rules for the current content of the caches. */
   compile(): Rules;
-  /** `before` are the active rules, or undefined if they are not known. */
+  /** Changes the rules from `before` to `after`. `before` is undefined if the active rules are not known. */
   apply(before: Rules | undefined, after: Rules): Promise<void>;
   /** The table's name for the log, such as `ip kube-proxy`. */
   readonly table: string;

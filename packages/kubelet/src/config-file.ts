@@ -10,7 +10,7 @@ type Amounts = Readonly<Record<string, string>>;
 const joined = (amounts: Amounts, sign: string): string[] =>
   Object.entries(amounts).map(([name, amount]) => `${name}${sign}${amount}`);
 
-/** The flags that have a field of their own. */
+/** The flags that have a corresponding `KubeletConfiguration` field. */
 const FIELDS = Object.entries<KubeletFlagSpec>(kubeletFlags).flatMap(([flag, { field, type }]) =>
   field === undefined ? [] : [{ flag: flag as keyof KubeletFlags, field, type }],
 );

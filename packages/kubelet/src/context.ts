@@ -28,7 +28,7 @@ export interface KubeletOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly random: Random;
-  /** By default the kubelet creates its own. */
+  /** If omitted, the kubelet creates its own informers. */
   readonly informers?: InformerFactory;
   readonly events?: EventRecorder;
   /** The version that the Node reports; by default kubelab's. */

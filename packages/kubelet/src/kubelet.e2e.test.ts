@@ -392,7 +392,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
   });
 });
 
-/** Measures the creation and the start of pause and app alone. */
+/** Measures how long the engine takes to create and start the pause and app containers without a kubelet. */
 async function timeEngine(own: OwnEngine, index: number): Promise<number> {
   const startMs = performance.now();
   const pause = await own.engine.createContainer({

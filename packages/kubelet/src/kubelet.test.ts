@@ -276,7 +276,7 @@ test('MANAGER-1 a kubelet that restarts without reaching the API leaves the cont
     ...realClock,
     sleep: (ms: number, signal?: AbortSignal) => realClock.sleep(ms / 200, signal),
   };
-  // It waits for its Node, which the new API does not have, and so it never lists its pods.
+  // The new kubelet waits for its Node, which does not exist in the new API server, so it never lists its pods.
   await start({ runtime: first.runtime, registerNode: false, clock });
   await eventually('the runtime was listed several times', () => relists.mock.callCount() > 4);
   assert.deepEqual(

@@ -49,7 +49,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
   const reporter = new NodeReporter(context);
   const network = new NodeNetwork(context);
 
-  // What a pod needs before its containers can start.
+  // The components that prepare a pod before its containers start.
   const objects = new ObjectStore(client, clock);
   const tokens = new TokenManager(client, clock);
   const parts: OptionalPart[] = [];

@@ -1,4 +1,4 @@
-/** The options that `createKubelet` took before it was given the parsed flags. They are translated into flags and facts. */
+/** Supports the options that `createKubelet` took in earlier releases, by converting them to the current `flags` and `facts` options. */
 import type { Taint } from '@kubelab/api';
 import type { EventRecorder, InformerFactory } from '@kubelab/client';
 import { parseFlags, realRandom } from '@kubelab/component-base';
@@ -63,7 +63,7 @@ export interface ReleasedOptions extends Omit<KubeletOptions, 'flags' | 'facts' 
 }
 
 export function fromReleased(options: ReleasedOptions): KubeletOptions {
-  // The class of this option was never exported.
+  // Callers cannot have relied on `topology`, because the class that it needs was never exported.
   if ('topology' in options && options.topology !== undefined)
     throw new Error('the option "topology" is not supported; pass the flags of the topology manager instead');
   const { nodeName, system, capacity, allocatable = capacity, unreserved = capacity, nodeSearches } = options;

@@ -11,7 +11,7 @@ import { sendRequest } from './request.ts';
 
 const ANSWER_MS = 10_000;
 
-/** `members` is the identity with which the supervisor writes the members' pods. */
+/** The supervisor authenticates as the user `members` to write the pods that represent the lab's components. */
 type User = 'admin' | 'members';
 
 /** A JSON client for the API that loads faster and needs less memory than the typed one. */
@@ -83,7 +83,7 @@ export async function adminAccess(lab: DriverLab) {
   return { url: apiUrl(lab), identity: credentialsOf(join(lab.folder.path, 'pki'), 'admin') };
 }
 
-/** Clients are cached, because a starting lab is polled often and loading the keys takes longer than a refused connection does. */
+/** Clients are cached, because the API is polled often while a lab starts, and loading the keys would take most of each attempt. */
 const adminClients = new WeakMap<DriverLab, ApiClient>();
 
 function adminOf(lab: DriverLab): ApiClient {

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 export const BUNDLES = resolve(import.meta.dirname, '../../../.cache/members');
 
 /**
- * The file that starts a component of a lab: its bundle, which starts with half the CPU time, or the package's source if there is no bundle
- * or `KUBELAB_SOURCES` is set. The published package replaces this module by another one.
+ * Returns the entry file of a lab component. This is normally its bundle, which needs half the CPU time to start. If there is no bundle or
+ * `KUBELAB_SOURCES` is set, it is the source file. The published package has its own version of this module.
  */
 export function mainFile(component: string, main: string): string {
   const bundled = join(BUNDLES, 'current', `${component}.js`);
@@ -20,5 +20,5 @@ export function sourceFile(_component: string, main: string): string {
   return fileURLToPath(import.meta.resolve(main));
 }
 
-/** How the command is called in a checkout. */
+/** The command that runs kubelab in a source checkout. */
 export const KUBELAB = './kubelab';

@@ -8,7 +8,10 @@ import { LabFolder, labNames, type LabState } from './folder/folder.ts';
 
 export type { OpenLab };
 
-/** The lab of this name in the home, or else the Compose lab of the current folder. Throws a usage error that lists the existing labs. */
+/**
+ * Opens the named lab from kubelab's home folder, or else the Compose lab of the current folder. If neither exists, throws a usage error
+ * that lists the existing labs.
+ */
 export async function openLab(name: string): Promise<OpenLab> {
   const folder = new LabFolder(name);
   const state = await folder.read();
@@ -20,7 +23,7 @@ export async function openFolder(folder: LabFolder): Promise<OpenLab> {
   return withDriver(folder, await folder.read());
 }
 
-/** The Compose lab of the current folder, if there is one and this is its name. */
+/** Opens the Compose lab of the current folder. Returns undefined if there is none, or if `name` is not the Compose lab's name. */
 export async function openCompose(name: string): Promise<OpenLab | undefined> {
   return name === COMPOSE_LAB ? (await import('./compose/open.ts')).composeLab() : undefined;
 }

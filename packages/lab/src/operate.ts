@@ -5,7 +5,7 @@ import { type OpenLab, setDown } from './open.ts';
 
 export { type Operation, OPERATIONS };
 
-/** The number of members in shared processes that are operated on at a time. */
+/** The batch size for operations on members that run in shared processes. */
 const TOGETHER_MAX = 50;
 
 export function isOperation(text: string): text is Operation {

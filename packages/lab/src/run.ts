@@ -23,8 +23,8 @@ export class CommandError extends Error {
 let shieldCount = 0;
 
 /**
- * Until the result is disposed, programs start in their own process group, which Ctrl+C does not reach. A command that cleans up after an
- * interrupt needs this: the engine still creates the container of an interrupted `docker run`, and the cleanup would miss it.
+ * Protects child processes from Ctrl+C by starting them in their own process group, until the result is disposed. Commands that clean up
+ * after an interrupt need this: if `docker run` is interrupted, the engine still creates the container, and the cleanup would miss it.
  */
 export function shieldChildren(): Disposable {
   shieldCount++;

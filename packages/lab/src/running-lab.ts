@@ -6,8 +6,8 @@ import type { Site } from './saves/site.ts';
 import type { Readable } from 'node:stream';
 
 /**
- * A running lab as the control service sees it. A supervisor provides this from the plan and the driver. The image server has no plan, so
- * it provides this from the labels of the lab's containers.
+ * The interface through which the control service accesses a running lab. The supervisor implements it with the plan and the driver. The
+ * image server has no plan, so it uses the labels of the lab's containers.
  */
 export interface RunningLab {
   /** The lab's images folder, which also holds its saves and its fault log. */
@@ -38,7 +38,7 @@ export interface RunningMember {
   readonly isCut: boolean;
   /** The path of the upstream program, if the member is not kubelab's own. */
   readonly program?: string | undefined;
-  /** Set for leaders that cannot be found from a Lease: upstream's programs, and members that hold no election. */
+  /** True for a leader that cannot be identified from a Lease, because it is an upstream program or runs without leader election. */
   readonly isLeader?: true | undefined;
 }
 

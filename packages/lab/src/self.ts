@@ -43,8 +43,8 @@ const NODE_OPTIONS = [
 const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // An API server creates many short-lived objects for each request. With a larger young generation fewer of them are copied.
   apiserver: ['--max-semi-space-size=4'],
-  // V8's background threads have the lowest priority, so etcd does not use them. On a busy machine it would wait for them, and their
-  // backlog would fill memory.
+  // etcd runs without V8's background threads, which have the lowest priority. On a busy machine, etcd would have to wait for those
+  // threads, and their pending work would fill memory.
   'etcd-lite': ['--max-semi-space-size=2', '--single-threaded-gc', '--no-concurrent-recompilation'],
   // A larger young generation, because many nodes may be busy at once.
   'shared-process': ['--max-semi-space-size=16'],

@@ -11,7 +11,7 @@ import { isFile, type Lesson, readAssets, readLessonFile } from './lesson.ts';
 import type { Machine } from './machine.ts';
 import { readPageText } from './page-text.ts';
 
-/** The image server makes this image from the programs of its machine. */
+/** The toolbox image, which the image server builds from the programs that are installed where it runs. */
 const TOOLBOX = 'localhost/kubelab-toolbox:';
 const IMAGES_MAX = 30;
 const HOSTS_MAX = 10;

@@ -155,7 +155,10 @@ function ownFile({ folder }: Lesson, path: string): string {
   return path;
 }
 
-/** Whether the file really is in the folder `assets`, and the pattern spells out each hidden part of its path, such as `.vimrc`. */
+/**
+ * Whether the file is inside `assets` after resolving symlinks. A hidden file or folder, such as `.vimrc`, only counts if the pattern names
+ * it explicitly.
+ */
 function isNamedAsset(assets: string, path: string, { file }: Asset): boolean {
   const named = file.split('/');
   return relative(assets, realpathSync(path))

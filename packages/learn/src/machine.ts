@@ -82,7 +82,7 @@ export class Machine {
     return this.run(['bash', `${KIT}/run.sh`, kind, String(limitSeconds)], text, onOutput);
   }
 
-  /** Whether scripts may run on the node. On `netns` it must see only the machine's program folders. */
+  /** Whether the node is ready to run scripts. With `netns`, that is once all host files except the program folders are hidden. */
   isUsable(): Promise<boolean> {
     const { usesHostPrograms, hasSystemd } = describeLab(this.#lab.plan);
     return this.#test('-e', usesHostPrograms ? ALLOWLIST_MARK : hasSystemd ? SYSTEMD_SOCKET : '/');
@@ -190,7 +190,7 @@ export async function ended(child: ChildProcessWithoutNullStreams): Promise<numb
   return code ?? 128 + constants.signals[signal];
 }
 
-/** Output of a script as it can be shown on a terminal or a page. */
+/** Removes escape sequences and control characters from a script's output, so that a terminal or the dashboard can show it safely. */
 export function printable(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/(?![\n\t])\p{Cc}/gu, '');
 }

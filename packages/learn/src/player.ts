@@ -40,7 +40,7 @@ export function isUnderWay(lab: OpenLab, lesson: Lesson): boolean {
   return current?.state === 'ready' && current.page.kind !== 'finish';
 }
 
-/** Throws a usage error unless a page is ready for the learner. */
+/** Returns the current lesson. Throws a usage error if no lesson was started, or if its current page is not fully prepared. */
 export function requireCurrent(lab: OpenLab): Current {
   const current = currentOf(lab);
   if (current === undefined)

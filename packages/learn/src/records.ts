@@ -19,7 +19,7 @@ export interface Place {
   /** The process that is preparing the page. */
   readonly preparingPid?: number | undefined;
   readonly shownMs: number;
-  /** The pages that were passed in this round. */
+  /** The indexes of the pages that the learner has passed since last starting the lesson. */
   readonly passed: readonly number[];
   /** The output of the page's last check, and the kinds of help that the learner has requested. */
   readonly found: string;

@@ -23,7 +23,7 @@ export interface Host {
   reset(): Promise<void>;
   /** The host programs to make available on a netns node, by name. */
   programs(): Promise<Readonly<Record<string, string>>>;
-  /** Installs crictl and Helm on the nodes, if they are among these programs. */
+  /** Installs crictl and Helm on the nodes if `programs` lists them. */
   install(programs: readonly string[]): Promise<void>;
   /** Makes `kubelab` and `ssh` work within the lab. */
   startTutor(): void;

@@ -33,8 +33,8 @@ if [ "$CNI_COMMAND" = VERSION ]; then
   exit 0
 fi
 
-# containerd requires a plugin named loopback. Next to the bridge plugin it only prints its result, because lo is brought up below, with the
-# pod's link. Next to a plugin that the user installed, it brings lo up itself.
+# containerd requires a plugin named loopback. If kubelab's bridge plugin is installed, that plugin brings up lo, and loopback only prints
+# its result. If the user installed another plugin instead, loopback has to bring up lo itself.
 if [ "${0##*/}" = loopback ]; then
   if [ "$CNI_COMMAND" = ADD ] && [ ! -e "${0%/*}/kubelab-bridge" ]; then
     nsenter "-n$CNI_NETNS" ip link set lo up || fail "the loopback interface cannot be set up"

@@ -13,9 +13,9 @@ export interface CniFolders {
 export const BRIDGE_PLUGIN = fileURLToPath(new URL('cni-bridge.sh', import.meta.url));
 
 export const STANDARD_CNI: CniFolders = { programs: '/opt/cni/bin', config: '/etc/cni/net.d' };
-/** Flannel and other plugins delegate to these and do not install them. */
+/** The CNI reference plugins. Flannel and other network plugins call them, but expect them to be installed already. */
 const REFERENCE_PLUGINS = ['bandwidth', 'bridge', 'host-local', 'loopback', 'portmap', 'ptp'];
-/** Where kubeadm's, Debian's and Fedora's packages install them. */
+/** The folders in which the packages of kubeadm, Debian and Fedora install the reference plugins. */
 const PACKAGE_FOLDERS = [STANDARD_CNI.programs, '/usr/lib/cni', '/usr/libexec/cni'];
 
 /**

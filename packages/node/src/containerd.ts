@@ -142,7 +142,7 @@ export function registryHosts(settings: EngineSettings): Map<string, string> {
   const files = new Map<string, string>();
   if (registryMirrors.length > 0)
     files.set('docker.io', `server = "${DOCKER_HUB}"\n${mirrors(registryMirrors)}`);
-  // Without TLS, or with a certificate of an unknown CA.
+  // An insecure registry may use plain HTTP, or a certificate from an unknown CA, so both are allowed.
   for (const host of insecureRegistries.filter((name) => !name.includes('/'))) {
     const ways = [`https://${host}`, `http://${host}`].map(
       (url) => `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve", "push"]\n  skip_verify = true\n`,

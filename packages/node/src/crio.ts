@@ -9,10 +9,13 @@ import { canLowerOomScore, chooseSnapshotter, prepareCni, quoted } from './conta
 import { writeFiles } from './files.ts';
 import type { NodeFlags } from './flags.ts';
 
-/** The kubelet loads its pause image from here, like every archive. */
+/** The kubelet's temporary registry, from which CRI-O pulls the pause image and all other images that are loaded from archives. */
 const KUBELET_REGISTRY = `${ARCHIVE_REGISTRY.host}:${ARCHIVE_REGISTRY.port}`;
 
-/** Without CAP_SYS_RESOURCE, runc fails to start a container with a negative OOM score. Unlike containerd, CRI-O cannot restrict them. */
+/**
+ * A shell snippet that replaces a negative OOM score with 0. Without CAP_SYS_RESOURCE, runc fails to start a container with a negative
+ * score. containerd has an option to prevent such scores, but CRI-O does not.
+ */
 const WITHOUT_LOW_SCORES = `for word; do
   [ "$last" != --bundle ] || sed -i 's/^\\(\\s*"oomScoreAdj": *\\)-[0-9]*/\\10/' "$word/config.json"
   last=$word

@@ -7,7 +7,7 @@ export type Files = Readonly<Record<string, string>>;
 
 const PRIVATE = /\.(pem|key|env)$|kubelet\.conf$/;
 
-/** Scripts are executable, and only root can read keys and variables. */
+/** Writes the files below `root`. Scripts are made executable, and keys and environment files are readable only by root. */
 export async function writeFiles(root: string, files: Files): Promise<void> {
   for (const [path, text] of Object.entries(files)) {
     const mode = PRIVATE.test(path) ? 0o600 : text.startsWith('#!') ? 0o755 : 0o644;

@@ -73,7 +73,7 @@ suite("a node's environment", () => {
     ]);
     assert.equal(set({ HTTP_PROXY: 'lab:1' }, { HTTPS_PROXY: 'shell:1' })[0], 'HTTP_PROXY=lab:1');
     assert.deepEqual(set({}, { http_proxy: 'localhost:3128', HTTPS_PROXY: 'http://127.0.0.1:3128' }), []);
-    // An empty variable hides the one that the engine would inherit.
+    // The variable is set to an empty string to override the value that the engine would otherwise inherit.
     assert.equal(engineEnvironment({}, { http_proxy: 'localhost:3128' }, []).http_proxy, '');
     assert.equal(proxiesOfDaemon({ proxies: { 'https-proxy': 'http://a:1' } }).httpsProxy, 'http://a:1');
   });

@@ -77,7 +77,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
     });
   }
   await chooseIptables();
-  // Only the root of cgroup v2 has this file. If the node cannot create cgroups, its init script provides a read-only version.
+  // The top-level `cgroup.procs` only exists with cgroup v2. If the node cannot create cgroups, its init script mounts it read-only.
   const isWritable = await access(join(CGROUPS, 'cgroup.procs'), constants.W_OK).then(
     () => true,
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',

@@ -110,7 +110,7 @@ export async function createCertificateRequest(wanted: {
   };
 }
 
-/** As in Kubernetes, a certificate gets only these four types of names. Approvers do not see any others. */
+/** As in Kubernetes, only these four types of subject alternative names are signed, because approvers do not see other types. */
 function generalNames({
   dnsNames = [],
   emailAddresses = [],

@@ -19,7 +19,7 @@ export interface PkiPlan {
   readonly members: readonly PkiMember[];
   /** A hollow node is only a kubelet, and fetches no images. */
   readonly areNodesHollow?: boolean | undefined;
-  /** URL that the administrator's kubeconfig names (the balancer on loopback). */
+  /** The server URL in the administrator's kubeconfig, which points to the load balancer on loopback. */
   readonly publicServer: string;
   /** URLs that members use in their kubeconfigs; components may override them by `--master`. */
   readonly internalServer: string;
@@ -227,7 +227,7 @@ function asServer(
   };
 }
 
-/** Creates the missing files below one folder. Its calls block, because a large lab would otherwise open thousands of files at once. */
+/** Creates the missing PKI files in a folder. It uses synchronous I/O, so that a large lab does not open thousands of files at once. */
 class PkiFolder {
   /** The earliest expiry among the existing certificates, before any renewal. */
   readonly expiry = { leavesMs: Number.POSITIVE_INFINITY, authoritiesMs: Number.POSITIVE_INFINITY };

@@ -100,7 +100,8 @@ test('RAFT-14 after any sequence of changes, configurations are valid and the qu
           continue;
         }
         checkConf(next);
-        // If `some` won in one configuration and the remaining members in the other, two leaders could be elected in one term.
+        // Two disjoint groups must never both win, one in the old configuration and one in the new. That would allow two leaders in one
+        // term.
         const before = voteResult(conf, (id) => some.includes(id));
         const after = voteResult(next, (id) => !some.includes(id));
         assert.ok(!(before === 'won' && after === 'won'), `${describeConf(conf)} → ${describeConf(next)}`);

@@ -90,8 +90,8 @@ function handleCommit(core: Core, message: CommitMessage): void {
 function handleSnapshot(core: Core, message: SnapshotMessage): void {
   const { log } = core;
   const { index, term, conf } = message.snapshot.metadata;
-  // A snapshot is not meant for this member if its configuration does not include the member. The exception is a member that is just
-  // joining: it is not in its own configuration either, and the snapshot may be from before it was added.
+  // Ignore a snapshot whose configuration does not include this member, unless the member is still joining. A joining member is not in its
+  // current configuration either, and may receive a snapshot from before it was added.
   const isOurs = membersOf(conf).includes(core.id) || !membersOf(core.conf).includes(core.id);
   if (index <= log.commit || !isOurs) return acknowledge(core, message, log.commit);
   if (log.matches(index, term)) {

@@ -11,7 +11,7 @@ export function startTransfer(core: Core, to: NodeId): void {
   if (to === core.id || progress === undefined || progress.isLearner) return;
   if (leading.leadTransferee === to) return;
   leading.leadTransferee = to;
-  core.electionElapsed = 0; // the transfer has one election timeout
+  core.electionElapsed = 0; // the transfer must finish within one election timeout
   // Send even an empty append, because the response shows immediately whether entries were lost.
   if (progress.match < core.log.lastIndex) sendAppend(core, to, progress, true);
   finishTransfer(core, leading, progress);

@@ -117,7 +117,7 @@ export function proposeAsLeader(core: Core, type: EntryType, data: Uint8Array): 
   return 'accepted';
 }
 
-/** As no other change is pending, the current configuration is the one that the entry will be applied to. */
+/** Whether the change is valid for the current configuration. No other change is pending, so this is the one it will be applied to. */
 function fitsConf(core: Core, data: Uint8Array): boolean {
   try {
     nextConf(core.conf, decodeConfChange(data));
@@ -180,7 +180,7 @@ function handleAppendResponse(core: Core, message: AppendResponseMessage, progre
   if (!isNews && !(progress.state === 'probe' && progress.match === message.index)) return;
   if (progress.state === 'probe') progress.becomeReplicate();
   else if (progress.state === 'replicate') progress.inflights.freeTo(message.index);
-  // Whichever snapshot the member has restored, the log continues from there.
+  // The member was waiting for a snapshot. Resume replication once this log has the entries that follow the snapshot it restored.
   else if (progress.match + 1 >= core.log.firstIndex) progress.becomeReplicate();
   commitByQuorum(core);
   leading.isAppendDue = true;

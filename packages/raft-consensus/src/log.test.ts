@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { RaftLog } from './log.ts';
 import { confOf, type Entry, emptyHardState } from './types.ts';
 
-/** A log whose entry i has the i-th of the terms. */
+/** Creates a log with one entry for each element of `terms`. */
 function logOf(terms: readonly number[], snapshotIndex = 0, snapshotTerm = 0): RaftLog {
   const entries = terms.map((term, i) => entryOf(snapshotIndex + 1 + i, term));
   const log = { snapshotIndex, snapshotTerm, entries };

@@ -148,7 +148,7 @@ export class RaftLog {
     return this.#confIndexes.some((index) => index > this.applied && index <= this.commit);
   }
 
-  /** Replaces the whole log: the snapshot's sender has committed everything up to it. */
+  /** Replaces the whole log with the snapshot. This is safe, because all entries up to the snapshot's index are committed. */
   restore(snapshot: Snapshot): void {
     const { index, term } = snapshot.metadata;
     assert(index > this.commit, 'RAFT-7', `snapshot ${index} is not ahead of commit ${this.commit}`);

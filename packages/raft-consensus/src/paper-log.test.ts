@@ -51,7 +51,7 @@ test('§5.3 RAFT-7 a follower does not commit beyond the last entry that is know
   assert.equal(lone.raft.status().commit, 1);
 });
 
-// The logs of figure 7, each facing a leader of term 8 with this log.
+// Figure 7 of the Raft paper: the log of the leader of term 8, followed by the logs of its followers.
 const LEADER = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
 const figure7: [string, number[]][] = [
   ['a: one entry is missing', [1, 1, 1, 4, 4, 5, 5, 6, 6]],

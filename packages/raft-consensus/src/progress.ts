@@ -89,7 +89,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot has been delivered, the entries that it covers need no probing.
+    // After a snapshot has been delivered, probing resumes after the last entry that the snapshot covers.
     this.next = this.state === 'snapshot' ? Math.max(this.match, this.pendingSnapshot) + 1 : this.match + 1;
     this.#enter('probe');
     this.sentCommit = Math.min(this.sentCommit, this.next - 1);

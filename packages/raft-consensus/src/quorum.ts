@@ -15,7 +15,7 @@ export function quorumIndex(conf: Halves, reached: (id: NodeId) => number): numb
   return Math.min(incoming, majorityIndex(conf.votersOutgoing, reached));
 }
 
-/** `vote(id)` is undefined while a voter has not answered. */
+/** Computes the outcome of a vote. `vote(id)` returns undefined for a voter that has not answered yet. */
 export function voteResult(conf: Halves, vote: (id: NodeId) => boolean | undefined): VoteResult {
   const incoming = majorityVote(conf.voters, vote);
   if (conf.votersOutgoing.length === 0) return incoming;

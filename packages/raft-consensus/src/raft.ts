@@ -79,7 +79,7 @@ export class Raft {
   step(message: Message): void {
     const core = this.#core;
     if (message.to !== core.id) return;
-    // Forwarded requests have no term, because they stay valid in later terms.
+    // Skip the term check for forwarded requests. They carry no term, because they stay valid in later terms.
     if (message.term !== 0) {
       if (message.term > core.term && !acceptsLaterTerm(core, message)) return;
       if (message.term < core.term) return answerStale(core, message);

@@ -49,7 +49,7 @@ export class ReadRounds {
     this.#waiting = [];
   }
 
-  /** A quorum has confirmed this round, and with it all earlier ones. */
+  /** Call this when a quorum has confirmed `round`. Removes and returns the reads of that round and of all earlier rounds. */
   confirm(round: number): ReadBatch[] {
     const open = this.#open.findIndex((batch) => batch.round > round);
     const confirmed = this.#open.splice(0, open === -1 ? this.#open.length : open);

@@ -24,7 +24,7 @@ export interface Ready {
   readonly snapshot: Snapshot | undefined;
   /** Consecutive entries for the write-ahead log. They replace any stored entries from the first one's index on. */
   readonly entries: readonly Entry[];
-  /** Appends, heartbeats and forwarded requests. None of them depends on state that is not on disk yet. */
+  /** Consecutive entries for the write-ahead log. They replace all stored entries at or after the index of `entries[0]`. */
   readonly messages: readonly Message[];
   /** Votes, vote requests and append acknowledgements. They depend on the writes of this Ready and all earlier ones. */
   readonly messagesAfterWrite: readonly Message[];

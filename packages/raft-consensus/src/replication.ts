@@ -97,7 +97,10 @@ function sendHeartbeat(core: Core, leading: Leadership, to: NodeId, progress: Pr
   progress.sentCommit = Math.max(progress.sentCommit, commit);
 }
 
-/** Keeps a `Progress` for each member of the current configuration. New members begin at `next`, removed ones are dropped. */
+/**
+ * Keeps a `Progress` for each member of the current configuration. Replication to a new member starts at index `next`, and the `Progress`
+ * of a removed member is dropped.
+ */
 export function trackMembers(core: Core, leading: Leadership, next: number, isActive: boolean): void {
   const members = new Set(membersOf(core.conf)).add(core.id);
   for (const id of members) {

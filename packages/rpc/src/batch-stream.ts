@@ -53,7 +53,7 @@ export class BatchStream {
     }
   }
 
-  /** Calls that have started still get their responses. */
+  /** Stops accepting calls. Calls that have already started still receive their responses. */
   close(): void {
     this.isOpen = false;
     this.#isClosed = true;
@@ -62,11 +62,14 @@ export class BatchStream {
     setImmediate(() => this.#stream.cancel());
   }
 
-  /** grpc-js writes one message in each iteration of the event loop, so the calls that start in the meantime share the next one. */
+  /**
+   * Writes the queued calls to the stream. grpc-js sends one message per event loop iteration, so all calls that start in the meantime are
+   * batched into the next message.
+   */
   readonly #write = (): void => {
     this.#isWriting = this.#unwritten.size > 0;
     if (!this.#isWriting) return;
-    // While the server is not reading, calls stay here, so that one that times out is never sent.
+    // While the server is not reading, calls stay in the queue, so that a call that times out there is never sent.
     while (this.#unwritten.size > 0 && !this.#stream.writableNeedDrain) {
       const calls = this.#unwritten.values().take(CALLS_PER_MESSAGE_MAX).toArray();
       for (const { id } of calls) this.#unwritten.delete(id);

@@ -235,6 +235,6 @@ test('a 4 MB response needs no extra round trips on a slow network', async (t) =
   const channel = channelTo(t, `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
   const { kvs } = await channel.unary<{ kvs: { value: Buffer }[] }>(kv, 'Range', {});
   assert.ok(kvs[0]?.value.equals(value));
-  // HTTP/2's default window would need more than 60.
+  // With HTTP/2's default flow-control window, this response would need more than 60 round trips.
   assert.ok(roundTrips < 10, `${roundTrips} round trips`);
 });

@@ -96,7 +96,10 @@ export class Channel {
     return this.bidi<object, Res>(service, rpc, given).end(request);
   }
 
-  /** Unlike a stream of grpc-js, the result emits an `RpcError` after all messages, and destroying it cancels the call. */
+  /**
+   * Opens a bidirectional stream. Unlike a grpc-js stream, it emits an `RpcError` only after all messages, and destroying it cancels the
+   * call.
+   */
   bidi<Req, Res>(service: ServiceDefinition, rpc: string, options: UnaryOptions = {}): CallStream<Req, Res> {
     const { path, requestSerialize, responseDeserialize } = must(service[rpc], rpc);
     const connection = this.#connect();

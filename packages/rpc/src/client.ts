@@ -1,4 +1,4 @@
-/** The clients, separate from the servers because they load grpc-js. */
+/** Exports the gRPC clients. They have a separate entry point so that code that only needs the servers does not load grpc-js. */
 export { type AnswerStream, type CallStream, Channel, type Metadata, type UnaryOptions } from './channel.ts';
 export type { ChannelOptions } from './grpc-js-client.ts';
 export { EtcdClient } from './etcd/client.ts';

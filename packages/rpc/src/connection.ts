@@ -76,7 +76,7 @@ export class Connection {
     return new (isUnsent ? UnsentError : RpcError)(code, details);
   }
 
-  /** Calls that were sent continue until they end. */
+  /** Closes the connection. Calls that were already sent keep running until they finish. */
   close(why = 'the channel has been closed'): void {
     this.isOver = true;
     this.#timers.forEach(clearTimeout);

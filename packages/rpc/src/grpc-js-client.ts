@@ -50,7 +50,10 @@ export function grpcJsClient(url: string, options: ChannelOptions, signal: Abort
   );
 }
 
-/** Leaves the host name to `net.connect`, which receives the address as its options and so uses the process's shared lookup. */
+/**
+ * A resolver that does no DNS lookup. It passes the address through to `net.connect`, which resolves the host name with the process's
+ * shared lookup.
+ */
 class PassthroughResolver implements experimental.Resolver {
   #report: (() => void) | undefined;
 

@@ -33,7 +33,7 @@ export interface ServerStream<Req, Res> extends CallInfo, AsyncIterable<Req> {
    * disconnected.
    */
   write(response: Res): boolean;
-  /** Resolves when there is room again, or when the client has disconnected. Never rejects. */
+  /** Resolves when the stream can accept more messages, or when the client has disconnected. Never rejects. */
   drained(): Promise<void>;
   /** True if the client has disconnected or has received the complete response. */
   readonly isOver: boolean;
@@ -55,7 +55,7 @@ export type RpcHandler<Req, Res> =
   | { readonly kind: 'serverStream'; readonly handler: ServerStreamHandler<Req, Res> }
   | { readonly kind: 'bidi'; readonly handler: BidiHandler<Req, Res> };
 
-/** One handler for each RPC of a service, by the RPC's name. RPCs without one answer UNIMPLEMENTED. */
+/** The handlers of a service, keyed by RPC name. An RPC without a handler returns UNIMPLEMENTED. */
 export interface ServiceHandlers {
   // The request and response types are those of the proto file; each service states them in its own
   // interface.

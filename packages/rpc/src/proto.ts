@@ -50,7 +50,7 @@ export function loadProto(name: string): Proto {
   return proto;
 }
 
-/** Loads a file into a root of its own, with the original field names (`range_end` instead of `rangeEnd`). */
+/** Loads a proto file into a separate protobufjs `Root`, keeping the original field names (`range_end` instead of `rangeEnd`). */
 export function loadRoot(name: string): protobuf.Root {
   const own = newRoot().loadSync(`${name}.proto`, { keepCase: true });
   own.resolveAll();

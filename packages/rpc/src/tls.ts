@@ -6,7 +6,7 @@ export interface ClientTls {
   readonly ca: string | Uint8Array;
   readonly cert?: string | Uint8Array;
   readonly key?: string | Uint8Array;
-  /** The name the server's certificate must carry, where it is not the host of the URL. */
+  /** The name to verify in the server's certificate, if it differs from the host of the URL. */
   readonly serverName?: string;
   /** Accepts any certificate, for servers with self-signed ones. */
   readonly skipVerify?: boolean;
@@ -22,7 +22,7 @@ export interface ServerTls {
   readonly requireClientCert?: boolean;
   /** Revocation list for client certificates. */
   readonly crl?: string | Uint8Array | undefined;
-  /** OpenSSL's names, joined by `:`. */
+  /** Cipher names in OpenSSL's format, separated by `:`. */
   readonly ciphers?: string | undefined;
   /** Default: TLS 1.2. */
   readonly minVersion?: SecureVersion;

@@ -93,7 +93,9 @@ export abstract class WireForm {
   abstract copyWire(target: Uint8Array, at: number): void;
 }
 
-/** Messages of this type may be given in their wire form, alone and within others. */
+/**
+ * Patches the encoder of this type so that it also accepts already encoded messages (`WireForm`), including ones nested in other messages.
+ */
 export function acceptWireForm(type: protobuf.Type): void {
   const encode = type.setup().encode.bind(type);
   type.encode = (message, into) => {

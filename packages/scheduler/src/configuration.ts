@@ -114,7 +114,7 @@ const SHAPE: Shape = {
   ],
 };
 
-/** The paths of the fields that upstream's scheduler uses, but this one does not. */
+/** Returns the paths of the configured fields that upstream's scheduler supports but this scheduler ignores. */
 export function ignoredFields(config: SchedulerConfiguration): string[] {
   return unknownFields(config, EFFECTIVE, '');
 }
@@ -131,7 +131,10 @@ export async function readConfiguration(file: string): Promise<SchedulerConfigur
   return config as SchedulerConfiguration;
 }
 
-/** The paths of fields that the shape does not contain. Throws where a list or an object is expected but missing. */
+/**
+ * Returns the paths of the fields in `value` that `shape` does not declare. Throws if a list or an object is expected but the value has
+ * another type.
+ */
 export function unknownFields(value: unknown, shape: Shape, path: string): string[] {
   if (shape === 'any' || value === undefined || value === null) return [];
   if (isListShape(shape)) {

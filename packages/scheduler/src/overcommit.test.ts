@@ -44,7 +44,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: fc.record({ do: fc.constant('wait' as const), ms: fc.integer({ min: 0, max: 3000 }) }),
   },
 );
-/** The result of the n-th binding, its delays in both directions, and the delay of the watches. */
+/** Generates the conditions for one binding request: its outcome, the request and response delays, and the watch lag. */
 const fate = fc.record({
   outcome: fc.constantFrom('arrives', 'arrives', 'arrives', 'refused', 'lost before', 'lost after'),
   thereMs: fc.integer({ min: 0, max: 200 }),

@@ -48,7 +48,7 @@ interface PluginKind {
 const weights: Shape = [{ name: 'any', weight: 'any' }];
 const points: Shape = [{ utilization: 'any', score: 'any' }];
 
-/** The arguments of each upstream plugin. Those without `make` are accepted but have no effect. */
+/** The argument schema of each upstream plugin. If an entry has no `make` function, its arguments are accepted but ignored. */
 const KINDS: Readonly<Record<string, PluginKind>> = {
   NodeResourcesFit: {
     shape: {

@@ -155,7 +155,10 @@ export class Scheduler {
     });
   }
 
-  /** The table for a pod: how its node was chosen or, for a waiting pod, the current verdict of each rule for each node. */
+  /**
+   * Builds a pod's placement table. For a scheduled pod, it shows how the node was chosen. For a pending pod, it shows each plugin's
+   * current verdict for each node.
+   */
   explain(key: string): PlacementTable | undefined {
     const pod = this.#pods.get(key);
     const waiting = pod?.spec.nodeName ? undefined : pod;
@@ -332,7 +335,7 @@ export class Scheduler {
     const { nodes, verdicts } = answer;
     if (nodes.length === 0) {
       this.#fail(queued, profile, { nodeCount: cluster.nodes.length, verdicts });
-      // The pod was not in the queue during the calls and missed any events, so simulate one now.
+      // The pod was not in the queue while the extenders were called. If the cluster changed meanwhile, simulate the event that it missed.
       if (this.#changeCount !== changesBefore) this.#queue.moveOn('NodeAdd', this.#deps.clock.monotonic());
       return false;
     }

@@ -16,7 +16,7 @@ import { SPDY_COMMAND_PROTOCOLS, spdySession } from './spdy-session.ts';
 import { acceptSpdy, headerList, isSpdyUpgrade, isWebSocketUpgrade, refuseUpgrade } from './upgrade.ts';
 import { webSocketSession } from './websocket-session.ts';
 
-/** Size limit of a message from a client, which only contains keystrokes and pieces of files. */
+/** The size limit for client messages, which only carry keystrokes and chunks of files. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** SPDY frames inside a WebSocket, which kubectl uses to pass proxies that do not support SPDY. */

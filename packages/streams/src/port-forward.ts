@@ -10,7 +10,10 @@ export const PORT_FORWARD_PROTOCOL = 'portforward.k8s.io';
 /** Connects to a port of the pod. */
 export type DialPort = (port: number) => Promise<Duplex>;
 
-/** A dialed stream that fails with this error has learned late that it could not connect. The client is told, as if `dial` had thrown. */
+/**
+ * A stream returned by `dial` fails with this error if it finds out later that it could not connect. The error is reported to the client as
+ * if `dial` had thrown it.
+ */
 export class PortForwardError extends Error {}
 
 const PORT_MAX = 65_535;
@@ -127,7 +130,7 @@ export async function serveChannelPortForward(
   socket.close(NORMAL_CLOSURE);
 }
 
-/** The data channel of one port. While its data is unread, the socket is paused, and with it the other ports. */
+/** The data channel of one port. While it has unread data, the WebSocket is paused, which also blocks the other ports. */
 class ChannelDuplex extends Duplex {
   readonly #socket: WebSocket;
   readonly #channel: number;
@@ -151,7 +154,10 @@ class ChannelDuplex extends Duplex {
   }
 }
 
-/** The client's end: one connection to a port, as a stream. Its error has the text from the error stream. */
+/**
+ * The client side of a port-forward: opens one connection to a port and returns it as a stream. If the connection fails, the error message
+ * is the text from the SPDY error stream.
+ */
 export function forwardedConnection(connection: SpdyConnection, port: number, requestId: string): Duplex {
   const headers = { port: String(port), requestid: requestId };
   const error = connection.open({ ...headers, streamtype: 'error' });

@@ -10,7 +10,7 @@ export function isSpdyUpgrade(request: IncomingMessage): boolean {
   return request.headers.upgrade?.toLowerCase() === 'spdy/3.1';
 }
 
-/** The values of a list header, which may have several lines. */
+/** Splits a list-valued header into its values. The header may occur several times. */
 export function headerList(header: string | readonly string[] | undefined): string[] {
   return [header ?? []].flat().flatMap(splitList);
 }

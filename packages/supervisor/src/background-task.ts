@@ -2,7 +2,7 @@ import type { Surroundings, Timer } from '@kubelab/component-base';
 
 export type StopTask = () => void;
 
-/** Tasks start after the lab's members, which need the CPU first. */
+/** Background tasks start after this delay, so that they do not compete for CPU while the lab's components start. */
 const DELAY_MS = 1000;
 
 /** A task that runs alongside the lab's members. Its failure does not affect them, and its starts and stops are serialized. */
@@ -13,7 +13,10 @@ export class BackgroundTask {
   #running = Promise.resolve<StopTask | undefined>(undefined);
   #timer: Timer | undefined;
 
-  /** `failure` is logged if a delayed start fails. `begin` resolves with undefined if there is nothing to do in this lab yet. */
+  /**
+   * `failure` is the message to log if a delayed start fails. `begin` starts the task, and resolves with undefined if the task has nothing
+   * to do in this lab yet.
+   */
   constructor(
     surroundings: Pick<Surroundings, 'clock' | 'log'>,
     failure: string,

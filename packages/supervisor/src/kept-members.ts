@@ -16,7 +16,7 @@ import { SharedProcesses } from './shared/shared-processes.ts';
 
 /** `up` starts the standby replicas once the lab is ready. If `up` was interrupted, the supervisor starts them after this delay. */
 const STANDBY_DELAY_MS = 20_000;
-/** The corresponding delay for members that wait for the lab's RBAC roles in upstream's API server. */
+/** The same fallback delay, for members that must wait until the lab's RBAC roles exist in upstream's API server. */
 const ROLES_DELAY_MS = 60_000;
 
 /** Keeps the members of one lab running as processes. */
@@ -47,7 +47,7 @@ export class KeptMembers {
     this.manager = new ProcessManager(spawn, clock, log);
   }
 
-  /** Starts the members that were not stopped on request: those that the lab needs now, and the others later. */
+  /** Starts all members except those that the user has stopped. Required members start immediately, and the others later. */
   async startAll(): Promise<LabPlan> {
     const state = await this.#readState();
     const { needed, standby } = withoutStandby(

@@ -52,7 +52,10 @@ const rule = (operations: readonly string[], resources: readonly string[]) => ({
   resources,
 });
 
-/** Each webhook is called for new pods whose label `app` is its name, unless its fields say otherwise. */
+/**
+ * Registers the webhooks. By default, each one is called for new pods whose `app` label equals the webhook's name. Its fields in `hooks`
+ * can override that.
+ */
 async function configure(s: Stage, kind: string, hooks: Readonly<Record<string, object>>): Promise<void> {
   const clientConfig = await serveHooks(HOOKS);
   const webhooks = Object.entries(hooks).map(([name, fields]) => ({

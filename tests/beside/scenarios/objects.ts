@@ -1,4 +1,4 @@
-/** The objects that scenarios begin with. The server knows their kind from the path of the request. */
+/** The initial objects of the scenarios. They omit `kind`, because the server infers it from the request path. */
 export const named = (name: string) => ({ metadata: { name } });
 
 export function podSpec(image = 'web:1', container: object = {}) {

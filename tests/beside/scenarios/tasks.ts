@@ -8,7 +8,7 @@ export const tasks: Scenarios = {
     await s.create('deployments', workload('web', { replicas: 3, strategy }));
     await s.until('deployments/web', 'status.availableReplicas', 3);
     await s.patch('deployments/web', { spec: { template: { spec: { nodeSelector: { disk: 'none' } } } } });
-    // The old status also had three updated pods, but no unavailable ones, so wait for the unavailable count first.
+    // Wait for `unavailableReplicas` first, because `updatedReplicas` was already 3 before the patch.
     await s.until('deployments/web', 'status.unavailableReplicas', 3);
     await s.until('deployments/web', 'status.updatedReplicas', 3);
     await s.patch('deployments/web', { spec: { replicas: 6 } });

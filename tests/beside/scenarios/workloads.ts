@@ -49,7 +49,7 @@ function life(resource: string, owned: readonly string[], spec: object = {}) {
   };
 }
 
-/** A quota rejects the pods, which are created once it is raised. */
+/** Returns a scenario in which a quota blocks a workload's pod until the quota is raised. */
 function underQuota(resource: string, spec: object = {}) {
   return async (s: Stage) => {
     await s.create('resourcequotas', quota({ pods: '1' }));

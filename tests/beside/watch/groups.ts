@@ -30,7 +30,7 @@ import {
   update,
 } from './steps.ts';
 
-/** The samples of Events name this namespace. */
+/** The namespace that the sample Events refer to. */
 const NAMESPACE = 'surface';
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const CRD_TYPE = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' };
@@ -101,7 +101,9 @@ const quota = (name: string) => ({ apiVersion: 'v1', kind: 'ResourceQuota', meta
 const onQuota = (...steps: Step[]) =>
   onOther(({ object }) => ({ collection: QUOTAS, object: quota(object.metadata.name) }), ...steps);
 const templates = (count: number) => ({ 'count/podtemplates': String(count) });
-/** Admission increases a quota's usage, and only the quota controller decreases it. */
+/**
+ * Steps that test how objects are charged to a quota. Admission only increases a quota's usage, and only the quota controller decreases it.
+ */
 const CHARGED = [
   onQuota(
     create({ spec: { hard: templates(5) } }),
@@ -148,7 +150,7 @@ const OWN_CASES: Readonly<Record<string, Cases>> = {
   },
 };
 
-/** The names of these kinds follow from their content. */
+/** Kinds that are skipped here, because an object's name is determined by its content and cannot be chosen freely. */
 const SPECIAL = /^(customresourcedefinitions|apiservices|ipaddresses)\./;
 /**
  * The status of these kinds is not compared. Controllers inside the API server write the status of the first two. Upstream stores a new

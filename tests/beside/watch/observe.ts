@@ -10,7 +10,10 @@ export interface Watched {
   readonly collection: string;
   /** A selector, as a query. */
   readonly query?: string;
-  /** An object that the watch selects, in case the group's sample is not selected. It is created last, so its event marks the end. */
+  /**
+   * A sentinel object that matches the watch, for use when the group's sample does not. It is created last, so its event marks the end of
+   * the test.
+   */
   readonly last?: Subject['object'];
 }
 
@@ -31,7 +34,9 @@ interface Event {
 }
 
 const WATCH_MS = 180_000;
-/** The cases use grace periods that are far below this, or multiples of it. */
+/**
+ * Deletion timestamps are compared in units of this period, so each case must use a grace period that is much shorter, or a multiple of it.
+ */
 export const LONG_GRACE_SECONDS = 1000;
 
 export async function observe(api: Connection, group: Group): Promise<Facts> {
@@ -85,7 +90,7 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
   return factsOf(facts);
 }
 
-/** Resolves when the watch has started. `events` are those before the event of `last`. */
+/** Resolves when the watch has started. `events` resolves to all events that arrive before the event for the sentinel object `last`. */
 async function watch(
   api: Connection,
   { collection, query = '', last }: Watched & Pick<Required<Watched>, 'last'>,
@@ -134,7 +139,7 @@ function eventFacts({ object, receivedMs }: Event, i: number, events: readonly E
   };
 }
 
-/** `version` is the index of the watch event that has the same resourceVersion as the response. */
+/** Converts a response to facts. The fact `version` is the index of the watch event with the same resourceVersion as the response. */
 function answerFacts({ code, body }: Answer, versions: readonly string[], { ignoresStatus }: Group): object {
   if (code >= 300)
     return {

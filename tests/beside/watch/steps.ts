@@ -1,4 +1,4 @@
-/** The requests from which the cases are built. Each is sent for one object, whose name is that of its case. */
+/** The requests from which the test cases are built. Each request targets one object, which is named after its test case. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { mergePatch } from '@kubelab/api/server';
 import { eventually } from '@kubelab/component-base/testing';

@@ -11,7 +11,7 @@ export class LeasePromises {
   /** Lease → the time at which its revocation was requested. */
   readonly #revokedMs = new Map<number, number>();
 
-  /** Lease → the time since when a client has known of it. */
+  /** The time at which a client first learned of each lease. */
   readonly #knownMs = new Map<number, number>();
 
   /** Ranges that clients have asked to delete. A key that vanishes there may have been deleted. */
@@ -42,7 +42,10 @@ export class LeasePromises {
     this.#untilMs.set(request.lease, Math.max(untilMs, this.#untilMs.get(request.lease) ?? 0));
   }
 
-  /** `invokedMs` is the time of the request. If no client knew of the lease at that time, it may not have been granted yet. */
+  /**
+   * Fails if the lease was gone before it could have expired. The check is skipped if no client knew of the lease when the request was sent
+   * (`invokedMs`), because the lease may not have been granted yet.
+   */
   #requireOver(lease: number, invokedMs: number, nowMs: number, what: string): void {
     if ((this.#knownMs.get(lease) ?? Infinity) > invokedMs) return;
     const untilMs = Math.min(this.#untilMs.get(lease) ?? 0, this.#revokedMs.get(lease) ?? Infinity);

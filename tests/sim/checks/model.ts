@@ -78,7 +78,7 @@ class World {
         (spec.maxMod === 0 || mod <= spec.maxMod) &&
         (spec.maxCreate === 0 || create <= spec.maxCreate),
     );
-    // Without a sort order etcd reads no more keys than it needs, and then sorts only those.
+    // Without a sort order, etcd applies the limit first and then sorts only the keys that it has read.
     if (spec.order === 'none' && !isFiltered && spec.limit > 0) kvs = kvs.slice(0, spec.limit + 1);
     const sign = spec.order === 'descend' ? -1 : 1;
     kvs = kvs.toSorted((a, b) => sign * orderBy(spec.target, a, b));

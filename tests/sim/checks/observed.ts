@@ -36,7 +36,7 @@ export class Observed {
       }),
     );
     for (const [revision, reported] of Map.groupBy(changes, (change) => change.revision)) {
-      // After a restart, a member only has the remaining keys of the compacted revision, so its report may be incomplete.
+      // Skip the compacted revision. After a restart, a member only reports those of its changes that survived the compaction.
       if (revision === store.compactRevision && this.#revisions.has(revision)) continue;
       if (!this.#revisions.report(name, revision, reported)) continue;
       for (const change of this.#revisions.at(revision)) this.#onNew(change);

@@ -42,7 +42,7 @@ function checkReads(operations: readonly Operation[]): void {
   }
 }
 
-/** Between the first rejection of a full store and the first request to disarm the alarm, no put may succeed. */
+/** Checks that no put succeeds between the first "no space" error and the first request to disarm the alarm. */
 function checkAlarm(operations: readonly Operation[]): void {
   const raisedMs = Math.min(
     ...operations.map((each) => (each.reason === 'noSpace' ? each.returnedMs : Infinity)),

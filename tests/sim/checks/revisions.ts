@@ -25,7 +25,7 @@ export class Revisions {
   readonly #byRevision = new Map<number, readonly Change[]>();
   readonly #byKey = new Map<string, Change[]>();
   readonly #valueAt = new Map<string, number>();
-  /** Writes of the value that the key already had, as made by puts that keep the value. */
+  /** Changes that rewrote a key with its existing value, as a put with `ignoreValue` does. */
   readonly echoes: Change[] = [];
   #last: number;
 

@@ -4,7 +4,9 @@ import type { Operation } from '../clients/operation.ts';
 import { Revisions } from './revisions.ts';
 import { checkEchoes } from './rich-order.ts';
 
-/** A transaction that puts the current values of these keys again. `revision` is that of its response, if it got one. */
+/**
+ * Builds a transaction that rewrites these keys with their current values. `revision` is the revision in its response, if it was answered.
+ */
 function again(keys: readonly string[], revision?: number): Operation {
   const success = keys.map((key) => {
     return { op: 'put' as const, key, value: '', lease: 0, keepsValue: true, keepsLease: false };
@@ -19,7 +21,7 @@ function again(keys: readonly string[], revision?: number): Operation {
   };
 }
 
-/** `j` and `k` are created at revision 2, and put again with the same values by the later revisions. */
+/** Builds a history in which revision 2 creates `j` and `k`, and each later revision rewrites the given keys with the same values. */
 function history(...later: (readonly string[])[]): Revisions {
   const revisions = new Revisions();
   const versions = new Map<string, number>();

@@ -34,14 +34,14 @@ export function checkRich(operations: readonly Operation[], revisions: Revisions
   checkEchoes(operations, revisions);
 }
 
-/** The values that only this request writes; empty if it writes none. */
+/** Returns the values that this request may write. Each value is unique to one request. */
 export function valuesOf(request: Operation['request']): string[] {
   if (request.type === 'put' || request.type === 'cas') return [request.value];
   if (request.type !== 'txn') return [];
   return writesOf(request.txn).flatMap((spec) => (spec.op === 'put' && !spec.keepsValue ? [spec.value] : []));
 }
 
-/** The revision of a request that was not answered, if one of its values was written. */
+/** Finds the revision at which an unanswered request took effect, by looking up its values in the history. */
 export function placeByValues(request: Operation['request'], revisions: Revisions): number | undefined {
   return valuesOf(request).flatMap((value) => revisions.revisionOf(value) ?? [])[0];
 }
@@ -76,8 +76,8 @@ interface Keeper {
 }
 
 /**
- * A value that was written twice must be explained by a put with `ignoreValue`, either in the transaction with this revision or in an
- * unanswered one. Each transaction can explain one revision.
+ * Checks that no write was applied twice. A repeated value must come from a put with `ignoreValue`, either in the transaction that returned
+ * this revision or in an unanswered transaction. Each transaction can account for only one revision.
  */
 export function checkEchoes(operations: readonly Operation[], revisions: Revisions): void {
   const keepers = operations.flatMap(({ request, outcome, answer }): Keeper[] => {
@@ -115,7 +115,10 @@ function hasPut({ keys }: Keeper, echo: Echo): boolean {
   return echo.keys.every((key) => keys.has(key));
 }
 
-/** Finds a cause for `echo`, reassigning other echoes to other causes if necessary (an augmenting path in a bipartite matching). */
+/**
+ * Finds an unanswered transaction that could have written the repeated values in `echo`, reassigning earlier matches if necessary (an
+ * augmenting path in a bipartite matching).
+ */
 function findCause(
   echo: Echo,
   unanswered: readonly Keeper[],

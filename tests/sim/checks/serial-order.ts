@@ -70,8 +70,8 @@ function checkRefused({ outcome, request }: Operation, revisions: Revisions): vo
 }
 
 /**
- * If an operation was answered before another one began, it must not come later in the order. If the second one is a write, the first must
- * come strictly earlier.
+ * Checks real-time order. If operation A was answered before operation B began, A's revision must not be later than B's. If B is a write,
+ * A's revision must be strictly earlier.
  */
 function checkRealTime(operations: readonly Operation[], revisions: Revisions): void {
   const timed = operations
@@ -152,7 +152,7 @@ function isStale(operation: Operation | undefined): boolean {
   return operation?.request.type === 'get' && operation.request.serializable;
 }
 
-/** To etcd, a transaction without operations is serializable, whatever it compares. */
+/** Whether both branches are empty. etcd treats such a transaction as serializable, regardless of its comparisons. */
 function isEmpty({ success, failure }: TxnSpec): boolean {
   return success.length === 0 && failure.length === 0;
 }

@@ -63,7 +63,7 @@ const notice = (type: Received['type'], revision: number, compactRevision = 0): 
 const changed = (revision: number, change: Partial<SeenEvent>): SeenEvent[] =>
   at(revision).map((event) => ({ ...event, ...change }));
 
-/** Name (with the guarantee), the responses to a watch of `a..d` from revision 2 on, and the expected violation. */
+/** Each case lists its name (including the guarantee), the responses to a watch of `a..d` from revision 2, and the expected violation. */
 const cases: readonly [string, readonly Received[], RegExp | undefined][] = [
   [
     'all events, once and in order',

@@ -8,7 +8,7 @@ export interface WatchCheckOptions {
   /** `undefined` for a watch of the one key. */
   readonly end: string | undefined;
   readonly hasPrevKv: boolean;
-  /** The filtered kind of event; default: none. */
+  /** The kind of event that the watch filters out. By default, nothing is filtered. */
   readonly without?: 'puts' | 'deletions' | undefined;
   /** The first revision to watch. 0 means that the watch starts at the revision at which it is created. */
   readonly next: number;
@@ -42,7 +42,7 @@ export class WatchCheck {
     return this.#next > 0 && this.#changes(this.#options.revisions.last).length === 0;
   }
 
-  /** The changes up to a revision that the watch has not received yet. */
+  /** Returns the changes up to revision `upTo` that the watch has not received yet. */
   #changes(upTo: number): Change[] {
     const { revisions, start, end, without } = this.#options;
     return revisions

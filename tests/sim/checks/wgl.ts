@@ -61,7 +61,7 @@ class TooManyVisits extends Error {}
 /** Only this many steps of each key are searched; the rest is left to `checkByRevision`. */
 const STEPS_MAX = 60;
 
-/** A prefix of the history, with at most `max` steps, cut where no answered step overlaps with the following ones. */
+/** Returns the longest prefix of at most `max` steps in which every answered step ends before the remaining steps begin. */
 export function beginningOf(steps: readonly Step[], max: number): readonly Step[] {
   const sorted = steps.toSorted((a, b) => a.start - b.start);
   for (let length = Math.min(max, sorted.length); length > 0; length--) {
@@ -99,7 +99,7 @@ export function checkKeys(operations: readonly Operation[]): number {
   return checked;
 }
 
-/** A compare-and-set refers to a revision. This looks up the value that the client had seen at that revision. */
+/** Maps `key/modRevision` to the value that clients saw. This is needed because a compare-and-set expects a revision instead of a value. */
 function valuesByRevision(operations: readonly Operation[]): Map<string, string> {
   const values = new Map<string, string>();
   for (const { answer } of operations) {

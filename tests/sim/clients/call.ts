@@ -131,7 +131,10 @@ const UNCERTAIN: ReadonlySet<EtcdError['reason']> = new Set([
   'leaderChanged',
 ]);
 
-/** Adds the missing fields of unions, because members get decoded messages, in which all fields are present. */
+/**
+ * Fills in all missing fields by encoding and decoding the request, because members expect decoded messages, in which every field is
+ * present.
+ */
 export function txnRequest(request: Init<TxnRequest>): TxnRequest {
   return txnCodec.decode(txnCodec.encode(request));
 }

@@ -28,7 +28,7 @@ export class OneWatch {
   /** Whether the member has confirmed the creation. */
   isCreated = false;
 
-  /** `isAll` means a watch of all keys, from the first revision or from now on. */
+  /** If `isAll` is true, the watch covers all keys and starts at either the first or the current revision. */
   constructor(name: string, isAll: boolean, random: Random, world: World) {
     this.name = name;
     const [start, end] = RANGES[isAll ? 0 : random.int(RANGES.length)] ?? RANGES[0];

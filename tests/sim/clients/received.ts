@@ -4,7 +4,7 @@ import type { ReportedChange } from '../checks/revisions.ts';
 
 /** A change in a watch response; without a value it is a deletion. */
 export interface SeenEvent extends ReportedChange {
-  /** A description of the previous pair; undefined if the response had none. */
+  /** The previous key-value pair as text, or undefined if the response did not include it. */
   readonly previous: string | undefined;
 }
 
@@ -35,8 +35,8 @@ export function receivedFrom(response: Init<WatchResponse>): Received {
 }
 
 /**
- * Returns the next revision that a watch needs after this response. All earlier revisions have been received. 0 means that the watch starts
- * at the revision at which it is next created.
+ * Returns the next revision that a watch expects after this response. All earlier revisions have been received. 0 means that the start
+ * revision is not known until the watch is created.
  */
 export function nextAfter(next: number, { type, revision, events, compactRevision }: Received): number {
   switch (type) {

@@ -38,7 +38,7 @@ export class Requests {
     this.#known.set(key, modRevision);
   }
 
-  /** A request that certainly writes. */
+  /** Returns a request that always writes: an unconditional put. */
   probe(): Request {
     return this.#put('k0', 0);
   }

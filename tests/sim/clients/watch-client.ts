@@ -79,7 +79,7 @@ export class WatchClient {
     );
   }
 
-  /** Cancels one of the watches, and creates it again at the same position once the member has confirmed the end. */
+  /** Cancels a random watch. Once the member confirms the cancellation, the watch is recreated from the same revision. */
   cancelOne(): void {
     const stream = this.#stream;
     const watch = this.#watches[this.#world.random.int(this.#watches.length)];
@@ -152,7 +152,7 @@ export class WatchClient {
     return false;
   }
 
-  /** With `watchId` -1 the response is for all watches that the stream has when it arrives. */
+  /** Handles a response. A `watchId` of -1 addresses all watches that exist on the stream when the response arrives. */
   #received(stream: Stream, watchId: number, received: Received, isFragment: boolean): void {
     const meant = this.#watches.filter(
       ({ id, isCreated }) => id === watchId || (watchId === -1 && id !== undefined && isCreated),

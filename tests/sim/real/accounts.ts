@@ -54,7 +54,7 @@ export function accountsOf(story: Observations): Sums {
   };
 }
 
-/** A change is always observed after it happens. So if a lease appears to have expired too early, it really did. */
+/** Checks that no lease expired early. Changes are observed only after they happen, so observation delays cannot cause a false alarm. */
 function checkLeases({ base, last, operations, reportedHistory }: Observations, revisions: Revisions): void {
   const promises = new LeasePromises();
   for (const operation of operations) promises.asked(operation);

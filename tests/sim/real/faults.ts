@@ -21,13 +21,13 @@ export async function killOften(trial: Trial, count: number): Promise<Map<string
     done += together;
     await realClock.sleep(random.int(DOWN_MS));
     for (const name of victims) cluster.startMember(name);
-    // The next kill mostly waits until the members are up. Sometimes it happens while they read their logs.
+    // Usually wait until the members are up. Otherwise, the next kill may hit them while they are reading their logs.
     if (random.float() < 0.8) for (const name of victims) await trial.answers(name);
   }
   return deaths;
 }
 
-/** Longer than the time after which the others elect a new leader. */
+/** A pause lasts longer than the election timeout, so that the other members elect a new leader. */
 const PAUSE_MS = { min: 1500, more: 1000 };
 const RELIEF_MS = 500;
 

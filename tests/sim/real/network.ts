@@ -1,7 +1,7 @@
 import { type LinkState, TcpProxy } from './tcp-proxy.ts';
 import { holderOf } from './who-connects.ts';
 
-/** Stands for all processes that are not members. */
+/** The name used for all processes that are not etcd members. */
 export const CLIENTS = 'clients';
 const PASS: LinkState = { type: 'pass' };
 
@@ -19,7 +19,7 @@ export class ProxiedNetwork {
     this.#pids = pids;
   }
 
-  /** Returns a URL that leads to `target`, at which `name` serves clients or peers. */
+  /** Starts a proxy for `target`, the client or peer URL of the member `name`, and returns the proxy's URL. */
   async front(target: string, name: string, side: 'client' | 'peer'): Promise<string> {
     const proxy = await TcpProxy.listen({
       target,

@@ -99,7 +99,7 @@ export class RealClient {
   }
 }
 
-/** Adapts a connection to the interface of the requests. Every call has a time limit. */
+/** Adapts an etcd client to the `Store` interface, with a timeout for every call. */
 function connection(client: EtcdClient, clock: Clock): Store {
   return {
     put: (request) => client.put(request, CALL_OPTIONS),

@@ -10,9 +10,9 @@ import { covers } from '../clients/rich-request.ts';
 export class ReportedHistory {
   readonly #base: number;
   readonly #byMember = new Map<string, Map<number, ReportedChange[]>>();
-  /** Members whose watch had to start again. Their report of a compacted revision only has the remaining keys. */
+  /** Members whose watch had to be restarted. For a compacted revision, they only report the keys that survived the compaction. */
   readonly #partial = new Set<string>();
-  /** The clients' time at which each revision was first reported. */
+  /** The time at which each revision was first reported, on the clients' clock. */
   readonly #heardMs = new Map<number, number>();
 
   /** `base` is the revision at which the store was empty. */

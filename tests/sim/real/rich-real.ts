@@ -4,7 +4,7 @@ import type { Answer, Operation } from '../clients/operation.ts';
 import { hasWritten, rangeOf, textOfRange, textOfTxn, txnOf } from '../clients/rich-call.ts';
 import type { OpSpec, RichRequest } from '../clients/rich-request.ts';
 
-/** The complex requests that an ordinary client can make, which excludes operator requests and those that need a user. */
+/** The complex requests that an ordinary client can make. Administrative requests and requests that need authentication are excluded. */
 export type RichAsked = Extract<RichRequest, { type: 'txn' | 'range' | 'time-to-live' | 'leases' }>;
 
 export function isRichAsked(request: Operation['request']): request is RichAsked {

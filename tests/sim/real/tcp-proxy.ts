@@ -15,7 +15,7 @@ export type Way = 'there' | 'back';
 export interface TcpProxyOptions {
   /** The URL to which connections are forwarded: `http://127.0.0.1:2380`. */
   readonly target: string;
-  /** Returns the name of the process behind a new connection, by its port. */
+  /** Returns the name of the process that opened a connection from this port. */
   readonly nameOf: (port: number) => Promise<string>;
   readonly linkStateOf: (client: string, way: Way) => LinkState;
 }

@@ -33,7 +33,7 @@ const MEMBER_COUNT = 3;
 const CLIENT_COUNT = 6;
 /** The range of all keys that clients write. */
 const EVERYTHING = { start: 'a', end: 'z' } as const;
-/** Short, so that leases expire during a trial; only its clients renew them. */
+/** The lease TTL. It is short, so that leases expire during a trial unless the trial's clients renew them. */
 const LEASE_SECONDS = 2;
 /** How long a server may still execute a request after its client has given up on it. */
 const AFTERMATH_MS = 8000;
@@ -84,7 +84,7 @@ export class Trial {
     return this.cluster.members.map(({ name }) => name);
   }
 
-  /** Number of requests answered in this chapter. */
+  /** The number of successful requests in this round of faults and checks. */
   get answeredCount(): number {
     return this.operations.filter(({ outcome }) => outcome === 'ok').length;
   }
@@ -195,7 +195,7 @@ export class Trial {
     );
   }
 
-  /** One watch for each member, which reports its whole history, and some that switch between members. */
+  /** Starts one watch per member to record that member's whole history, and some more watches that switch between members. */
   #watch(from: number, reportedHistory: ReportedHistory): RealWatch[] {
     const { random } = this;
     const options = { clock: realClock, random };

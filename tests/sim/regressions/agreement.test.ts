@@ -49,7 +49,7 @@ describe('consistency regressions', () => {
         for (let i = 0; i < 30; i++) await putAs(`v${i}`);
         lab.heal();
         await lab.untilSame();
-        // If only one member rejected this, it would differ from the others permanently.
+        // If only one member rejected this put, its state would permanently diverge from the other members.
         await putAs('last');
         await lab.untilSame();
         const values = lab.nodes.map(({ running }) => must(running).member.machine.store.revision);
@@ -61,7 +61,8 @@ describe('consistency regressions', () => {
       { snapshotCount: 5 },
     ));
 
-  // Only the member that received a transaction checked the reads in it, so it rejected what others applied.
+  // In etcd, only the member that received a transaction validated its reads, so that member rejected a transaction that the others
+  // applied.
   test('etcd 18667: a transaction that reads a compacted revision is rejected by all members or by none', () =>
     Lab.run(async (lab) => {
       const { leader } = lab;
@@ -75,7 +76,7 @@ describe('consistency regressions', () => {
           ],
         });
       let refused = 0;
-      // All are sent at the same moment, so the revision still exists when the transactions are accepted.
+      // Send the compaction and the transactions at the same moment, so that the revision still exists when the transactions are accepted.
       for (const node of [...lab.nodes, ...lab.nodes]) {
         const readRevision = revision - 2;
         const compact = lab.begin(leader, ({ kv }) => kv.compact({ revision: revision - 1, physical: true }));
@@ -97,7 +98,7 @@ describe('consistency regressions', () => {
     return { lease, old: lab.leader };
   };
 
-  /** Another member leads in the meantime and renews the lease there. */
+  /** Renews the lease on the new leader that has taken over from `old`. */
   const renewElsewhere = async (
     lab: Lab,
     lease: number,
@@ -114,7 +115,7 @@ describe('consistency regressions', () => {
     }
   };
 
-  // The new leader accepted revocations from any member, also from the old leader.
+  // In etcd, the new leader accepted lease revocations from any member, including the deposed leader.
   test('etcd 15247, 12528: a leader that was deposed while paused does not revoke a lease that the new leader has renewed', () =>
     Lab.run(async (lab) => {
       const { lease, old } = await leased(lab);
@@ -154,7 +155,7 @@ describe('consistency regressions', () => {
   test('etcd 15247, 12528: a deposed leader does not forward its uncommitted revocation to the new leader', () =>
     Lab.run(async (lab) => {
       const { lease, old } = await leased(lab);
-      // The old leader is cut off when it sends its revocation, and repeats it as soon as it can.
+      // Isolate the old leader just as it sends the revocation. It retries the revocation as soon as it can.
       lab.onSent = (message) => {
         const isRevocation = message.type === 'append' && message.entries.length > 0;
         if (isRevocation && message.from === old.id) lab.isolate(old);

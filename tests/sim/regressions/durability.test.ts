@@ -21,7 +21,7 @@ async function putUntilCrash(lab: Lab, node: SimNode, first: number, count: numb
   return acknowledged;
 }
 
-/** Makes the machine crash when its `operation`-th disk operation from now on begins. */
+/** Makes the machine crash at the start of a disk operation, after letting `operation` more operations pass. */
 function crashAt(lab: Lab, node: SimNode, operation: number, tearing: Tearing): void {
   let left = operation;
   node.disk.behaviour.onOperation = () => {

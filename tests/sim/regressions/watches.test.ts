@@ -80,7 +80,7 @@ describe('watch regressions', () => {
       );
     }, SNAPSHOTS));
 
-  // A transaction's keys, written out of order, were in the read buffer twice, and a read of the history returned both.
+  // In etcd, keys that a transaction wrote out of order appeared twice in the read buffer, so reading the history returned duplicates.
   test('etcd 17247: reading history during concurrent transactions returns each change once', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
@@ -114,7 +114,7 @@ describe('watch regressions', () => {
       await lab.until('created', () => shared.received.length === 60);
       shared.read(0);
       await write(lab, node, 'k', 30);
-      // Some watches get ahead of the others, a few at a time.
+      // Read only a few responses at a time, so that some watches get ahead of the others.
       for (let turn = 0; turn < 5; turn++) {
         shared.read(5);
         await lab.pass(1);
@@ -138,7 +138,7 @@ describe('watch regressions', () => {
       assert.ok(cancelled > 0 && cancelled < 60, `${cancelled} cancelled`);
     }));
 
-  // When a key was compacted at its deletion, it was dropped from the index.
+  // In etcd, compacting at the revision of a key's deletion removed that deletion from the index.
   test('etcd 18089: a watch that starts at a compacted deletion still gets that deletion', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;

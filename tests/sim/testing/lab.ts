@@ -24,7 +24,7 @@ export interface Pending<T> {
 
 export interface WatchInLab {
   readonly received: Received[];
-  /** The same responses by the watch's id. */
+  /** The responses in `received`, grouped by watch ID. */
   readonly byId: Map<number, Received[]>;
   readonly session: WatchSession;
   /** Lets the client read `count` more responses, and then stop reading. */

@@ -3,8 +3,8 @@ import type { Random } from '@kubelab/component-base';
 export const SECTOR_BYTES = 512;
 
 /**
- * What happens in a crash to sectors that were written but not synced. `first-lost`: all of a file's sectors are written except the first
- * one, in which the write began.
+ * What a crash does to sectors that were written but not synced. With `first-lost`, all of a file's unsynced sectors survive except the
+ * first one.
  */
 export type Tearing = 'all-lost' | 'some-lost' | 'first-lost' | 'none-lost';
 

@@ -26,7 +26,7 @@ type Later = <T>(
   splits?: boolean,
 ) => Promise<T>;
 
-/** If a sector has at most this many bytes of a record, it does not even contain the record's header. */
+/** If at most this many bytes of a record fit into its first sector, that sector does not even hold the record's whole header. */
 const SPLIT_BYTES = 8;
 
 interface NameChange {

@@ -27,7 +27,7 @@ export interface NetworkBehaviour {
   readonly hidden: Set<string>;
 }
 
-/** The sender: one run of a member. Different runs use different streams. */
+/** Identifies a sender, which is one member process from its start to its exit. After a restart, the member uses new streams. */
 export interface Sender {
   readonly raftId: string;
   readonly stream: number;
@@ -103,7 +103,7 @@ export class SimNetwork {
       urls: selfUrls(),
     });
     let { peers } = options;
-    // A link tries the addresses one after the other until it finds its member.
+    // Prefer the URL at which the member is actually listening, because a real connection would try each address in turn.
     const urlTo = (to: string): string | undefined => {
       const urls = peers.get(to);
       return urls?.find((each) => this.#at(each)?.served === to) ?? urls?.[0];

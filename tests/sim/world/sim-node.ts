@@ -33,7 +33,7 @@ export interface NodeSettings {
   readonly quotaBytes?: number;
   /** Size of one fragment of a fragmented watch response; default: the store's. */
   readonly fragmentBytesMax?: number;
-  /** Default: both off, because membership only changes where a test does it. */
+  /** Both options are off by default, so that membership only changes when a test changes it. */
   readonly strictReconfig?: boolean;
   readonly autoPromote?: boolean;
 }
@@ -58,7 +58,7 @@ export interface Running {
   readonly auth: ReturnType<typeof authService>;
 }
 
-/** The responses to other members' calls, by RPC. */
+/** The handlers for calls from other members, keyed by RPC name. */
 type Answers = Readonly<Record<string, (request: never) => Promise<object>>>;
 
 const CLUSTER_TOKEN = 'sim';
@@ -72,7 +72,7 @@ export class SimNode implements Endpoint {
   running: Running | undefined;
   /** True if the machine has not joined the cluster yet, or has left it. */
   isOut = false;
-  /** Some bits of its data were changed. */
+  /** True if bits on the machine's disk have been corrupted. */
   isDamaged = false;
   /** The damage was detected, and the machine must not return with this data. */
   isRetired = false;
@@ -80,7 +80,7 @@ export class SimNode implements Endpoint {
   hasData = false;
   /** Its last known Raft id. A member that lost its data gets another one. */
   id: string;
-  /** Whether it still has the flags of a founding member. */
+  /** Whether the machine still starts with the flags for bootstrapping a new cluster, instead of those for joining one. */
   isFounding = true;
   readonly #settings: NodeSettings;
   readonly #timeline: Timeline;
@@ -95,7 +95,7 @@ export class SimNode implements Endpoint {
   #snapshotsReceived = 0;
   #peerListener = new PeerListener();
   #service: PeerServiceOptions | undefined;
-  /** Raft id → the last stream whose messages are ignored. */
+  /** For each peer's Raft ID, messages from streams up to this stream number are ignored. */
   readonly #ignoredStreams = new Map<string, number>();
 
   constructor(
@@ -187,7 +187,7 @@ export class SimNode implements Endpoint {
     this.isDamaged = false;
   }
 
-  /** From now on its flags say that it joins an existing cluster with these members (`--initial-cluster`). */
+  /** Changes the machine's flags so that it joins an existing cluster with these members (`--initial-cluster`). */
   joins(initialCluster: readonly string[]): void {
     this.#cluster = parseInitialCluster(initialCluster, this.name, CLUSTER_TOKEN);
     this.isFounding = false;

@@ -18,7 +18,7 @@ export interface Happening {
 interface Scheduled extends Omit<Happening, 'node'> {
   readonly order: number;
   dueMs: number;
-  /** Returns the run whose code is executed, determined when the event is due; undefined for events outside of processes. */
+  /** Returns the process run that the event belongs to. It is called when the event is due. Undefined for events outside of any process. */
   readonly owner: (() => ProcessRun | undefined) | undefined;
   readonly fn: () => void;
 }

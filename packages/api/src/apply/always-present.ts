@@ -4,7 +4,7 @@
  */
 import type { Definition } from '../schema/index.ts';
 
-/** These fields are always present, except in the definitions where they are pointers. */
+/** Fields that upstream always serializes, except in the `POINTERS` definitions, where they are Go pointers. */
 const EVERYWHERE: ReadonlySet<string> = new Set(['metadata', 'spec', 'status']);
 const POINTERS: ReadonlySet<string> = new Set(['CustomResourceSubresources', 'ResourcePoolStatusRequest']);
 
@@ -81,7 +81,7 @@ const MORE: Readonly<Record<string, readonly string[]>> = {
 
 const sets = new Map(Object.entries(MORE).map(([definition, fields]) => [definition, new Set(fields)]));
 
-/** Custom resources only have the fields that a client has set. */
+/** Whether upstream serializes this field even when it is empty. In a custom resource, that is only true of `metadata`. */
 export function isAlwaysPresent({ name, conform }: Definition, field: string): boolean {
   if (conform !== undefined) return field === 'metadata';
   return (EVERYWHERE.has(field) && !POINTERS.has(name)) || sets.get(name)?.has(field) === true;

@@ -56,7 +56,7 @@ export interface ApplyOptions {
   readonly nowText: string;
 }
 
-/** Owns the fields that existed before the first apply, until another manager takes them over by force. */
+/** The field manager that owns the fields set before the first apply, until another manager takes them over with a forced apply. */
 const BEFORE_FIRST_APPLY = 'before-first-apply';
 
 /**
@@ -112,8 +112,8 @@ export function trackCreate(
 }
 
 /**
- * Records an update that was not an apply: the updater now owns the changed fields. Objects without managed fields get none before their
- * first apply. Returns `updated`, or a copy with new managed fields.
+ * Records an update that was not an apply: the updater now owns the changed fields. If the object has no managed fields, nothing is
+ * recorded until its first apply. Returns `updated`, or a copy with new managed fields.
  */
 export function trackUpdate<T extends KubeObject>(
   resource: ServedResource,
@@ -196,7 +196,7 @@ function refuseConflicts(others: readonly Owner[], contested: FieldSet): void {
   if (conflicts.length > 0) throw conflictError(conflicts);
 }
 
-/** Fields that others own and that existed after merging must still exist after pruning. */
+/** Asserts that pruning has not removed any field that another manager owns. */
 function assertKept(merged: FieldSet, pruned: FieldSet, others: readonly Owner[]): void {
   const owned = others.map((owner) => owner.fields).reduce(union, emptySet());
   const lost = difference(intersection(owned, merged), pruned);

@@ -57,9 +57,7 @@ function mergedOrder(live: readonly string[], applied: readonly string[]): strin
   return [...order];
 }
 
-/**
- * Removes the paths of `gone` from an object, except for values that `kept` owns or that contain some of its paths. Returns a new object.
- */
+/** Returns a copy of the object without the paths in `gone`. A value is not removed if its path, or a path below it, is in `kept`. */
 export function prune<T extends object>(
   definitionName: string,
   object: T,

@@ -80,8 +80,8 @@ function compareAt(place: Place, before: unknown, after: unknown, found: Compari
 }
 
 /**
- * Adds a value that only one of the objects has, including its children. The field itself is added too, unless `isPresent` says that the
- * other object has it as an empty value.
+ * Adds the paths of an added or removed value to `set`, including all its children. If `isPresent` is true, the other object has the same
+ * field with an empty value, so only the children are added.
  */
 function addWhole(place: Place, value: unknown, set: FieldSet, isPresent: boolean): void {
   const parts = partsOf(place, value);
@@ -90,7 +90,10 @@ function addWhole(place: Place, value: unknown, set: FieldSet, isPresent: boolea
     addWhole(part.place, part.value, childOf(set, element), isPresent && part.isAlwaysPresent);
 }
 
-/** A map key or list element is itself owned. For a declared field, only its contents are owned. */
+/**
+ * Adds the paths inside a part to `set`. The part's own path is added too if it is a map key or list element, but not if it is a field that
+ * the schema declares.
+ */
 function addPart(element: string, part: Part, set: FieldSet): void {
   const child = childOf(set, element);
   addFields(part.place, part.value, child);
@@ -98,8 +101,8 @@ function addPart(element: string, part: Part, set: FieldSet): void {
 }
 
 /**
- * The same as `fieldsOf`, written directly as FieldsV1, because every create needs it. The creator does not own top-level fields for
- * which `isLeftOut` returns true.
+ * Like `fieldsOf`, but builds the FieldsV1 format directly, which is faster. It runs on every create. The creator does not own top-level
+ * fields for which `isLeftOut` returns true.
  */
 export function fieldsV1OfObject(
   definitionName: string,

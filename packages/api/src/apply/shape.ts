@@ -5,7 +5,7 @@ import { type Definition, definitionOf, type Field, isObject } from '../schema/i
 
 export type Fields = Record<string, unknown>;
 
-/** The type of a position in an object. The root is an `object` without a field. */
+/** The schema type of a value within an object: either a field, or the root object, which only has a definition name. */
 export type Place = Field | { readonly type: 'object'; readonly ref: string };
 
 /** The parts of a value: path element → value and its type. Undefined for a value that is owned as a whole. */
@@ -20,7 +20,7 @@ export interface Part {
   readonly isAlwaysPresent: boolean;
 }
 
-/** Splits a value if, according to its type, its parts can have different owners. */
+/** Splits a value into the parts that can have different owners. Returns undefined if the value is atomic. */
 export function partsOf(place: Place, value: unknown): Parts | undefined {
   if (place.type === 'object' && isObject(value)) return partsOfObject(place, value);
   if (place.type === 'map' && isObject(value)) return partsOfMap(place, value);

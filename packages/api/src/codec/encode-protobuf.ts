@@ -21,7 +21,7 @@ function written(write: (writer: ProtobufWriter) => void): Buffer {
   return bytes;
 }
 
-/** Encodes an object of this definition, without the envelope that contains its type. */
+/** Encodes an object as the protobuf message `definitionName`, without the `runtime.Unknown` envelope. */
 export function encodeProtobuf(definitionName: string, object: object): Buffer {
   assert(hasProtobuf(definitionName), `${definitionName} has a message`);
   return written((writer) => writeFields(writer, definitionName, object));

@@ -45,7 +45,8 @@ export function decodeObject(
 
 /**
  * Decodes a body that has a different kind from the path's resource: `DeleteOptions`, `Eviction`, `Binding`, `TokenRequest`, `Scale`, the
- * reviews. `definitionName` is a name in the schema table. Its apiVersion is not checked, because clients send that of the path's group.
+ * reviews. `definitionName` is a name in the schema table. The body's apiVersion is not checked, because clients set it to the API version
+ * in the request path.
  */
 export function decodeAs<T = KubeObject>(
   definitionName: string,
@@ -71,7 +72,7 @@ export function conformObject(resource: ServedResource, value: unknown): Decoded
 interface ParsedBody {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Adds the messages about duplicate fields to those about unknown ones. */
+  /** Combines the given unknown-field messages with the body's duplicate-field messages. */
   withDuplicates(unknown: string[]): string[];
   /** Returns the value as parsed JSON. Protobuf needs the name of the definition to do so. */
   value(definitionName: string): unknown;

@@ -1,4 +1,4 @@
-/** Reads Protocol Buffers' wire format, as far as proto2 messages without groups need it. */
+/** Reads the Protocol Buffers wire format. Only proto2 messages without groups are supported. */
 import { DecodeError } from '../schema/decode-error.ts';
 
 /** Integers are signed, because Go writes int32 and int64 as two's complement in 64 bits. */

@@ -36,7 +36,7 @@ function decoded(resource: ServedResource, random: (below: number) => number): K
 
 describe('protobuf and JSON encode the same content', () => {
   test('for random objects of every kind', () => {
-    // Generated CRDs have strings where a schema, boolean or list is required, so the next test covers CRDs with valid ones.
+    // Skip CRDs, because random ones have strings where a schema, boolean or list is required. The next test covers valid CRDs.
     const kinds = everyResource.filter(({ kind }) => kind !== 'CustomResourceDefinition');
     let objectCount = 0;
     fc.assert(

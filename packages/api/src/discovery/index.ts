@@ -1,4 +1,7 @@
-/** Lists the served resources in the three formats that clients request: one document for each root path, and the older lists. */
+/**
+ * Builds the discovery documents that list the served resources: aggregated discovery for `/api` and `/apis`, and the older group and
+ * resource lists.
+ */
 import { createHash } from 'node:crypto';
 import { groupVersion, parseGroupVersion } from '../meta.ts';
 import { resources, type ServedResource, type ServedSubresource } from '../scheme.ts';

@@ -18,7 +18,10 @@ export function isEndpointReady({ conditions }: EndpointLike): boolean {
   return conditions?.ready !== false;
 }
 
-/** The ready endpoints. If none is ready, the terminating ones that still serve, so that a rollout drops no request. */
+/**
+ * Returns the ready endpoints. If there are none, returns the terminating endpoints that are still serving, so that no requests are dropped
+ * during a rollout.
+ */
 export function endpointsForTraffic<E extends EndpointLike>(endpoints: readonly E[]): E[] {
   const ready = endpoints.filter(isEndpointReady);
   if (ready.length > 0) return ready;

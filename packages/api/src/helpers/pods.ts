@@ -53,7 +53,7 @@ export function isMemberPod(pod: {
   return pod.spec?.schedulerName === MEMBERS_SCHEDULER;
 }
 
-/** An annotation of pods in `kube-system`. It names the container that represents a built-in component of the pod's node. */
+/** An annotation on pods in `kube-system`. Its value is the name of the container that the node replaces with a built-in component. */
 export const BUILT_IN_CONTAINER = 'kubelab.dev/built-in-container';
 
 /** Returns the name of the add-on container in a kind cluster, such as `coredns`, that the node replaces with a built-in component. */

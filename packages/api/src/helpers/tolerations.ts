@@ -14,7 +14,7 @@ export function tolerates(toleration: AnyToleration, taint: AnyTaint): boolean {
   return key !== '' && (operator === '' || operator === 'Equal') && value === (taint.value ?? '');
 }
 
-/** The first taint with one of these effects that no toleration covers. */
+/** Returns the first taint that has one of the given effects and is not tolerated. */
 export function untolerated(
   taints: readonly AnyTaint[] | undefined,
   tolerations: readonly AnyToleration[] | undefined,

@@ -60,7 +60,10 @@ export function storageCapacity(volume: AnyVolume): number {
   return bytesOf(volume.spec?.capacity?.storage ?? 0);
 }
 
-/** Whether the volume refers to this claim: by its uid, or only by its name if the claim did not exist yet. */
+/**
+ * Whether the volume's `claimRef` refers to this claim. The uid is only compared if it is set, because a volume can be reserved before the
+ * claim exists.
+ */
 export function isReservedFor(volume: AnyVolume, claim: AnyClaim): boolean {
   const { name, namespace, uid } = volume.spec?.claimRef ?? {};
   return (

@@ -1,4 +1,7 @@
-/** Supports the deprecated form of a custom resource's rules, in which each rule replaces the common step instead of adding to it. */
+/**
+ * Supports the deprecated `ReleasedRules` interface for custom resources. Its functions replace the logic that all kinds share, whereas
+ * `KindRules` functions run in addition to that logic.
+ */
 import type { KindRules } from '../kind-rules.ts';
 import type { KubeObject } from '../meta.ts';
 import { finalizerWarnings } from './shared/metadata.ts';

@@ -1,6 +1,6 @@
 /**
- * The descriptions for `kubectl explain`. They are upstream's texts, so they are not part of this repository. They are read from the doc
- * comments of the npm package `kubernetes-types`, again for each document, so that they do not stay in memory.
+ * Field descriptions for `kubectl explain`. Upstream's texts are not copied into this repository, but are read from the doc comments of the
+ * npm package `kubernetes-types`. They are reread for each OpenAPI document, so that they do not stay in memory.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -65,7 +65,7 @@ export type ObjectDescriptions = Readonly<
   Record<'apiVersion' | 'kind' | 'metadata' | 'listMetadata', string>
 >;
 
-/** Read once for the process, from the published descriptions. */
+/** A process-wide cache of the descriptions of `apiVersion`, `kind` and `metadata`. */
 let ofObjects: ObjectDescriptions | undefined;
 
 /** The descriptions of the fields that every object has, for kinds that are not in `kubernetes-types`. */

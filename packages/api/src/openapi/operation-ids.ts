@@ -1,7 +1,10 @@
 /** Operation IDs, such as `listCoreV1NamespacedPod`. Client generators use them as method names. */
 import type { ServedResource } from '../scheme.ts';
 
-/** `before` is a word such as `Collection` or `Namespaced`; `after` is the subresource, or `ForAllNamespaces`. */
+/**
+ * Builds an operation ID. `before` precedes the kind, and is a word such as `Collection` or `Namespaced`. `after` follows the kind, and is
+ * the subresource or `ForAllNamespaces`.
+ */
 export function operationId(verb: string, resource: ServedResource, before: string, after: string): string {
   const place = `${identifier(groupOf(resource), true)}${identifier(resource.version, true)}`;
   return `${verb}${place}${before}${resource.kind}${identifier(after, true)}`;

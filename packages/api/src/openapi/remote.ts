@@ -13,7 +13,7 @@ const REF = '#/definitions/';
 const METHODS = ['get', 'put', 'post', 'delete', 'patch'] as const;
 const KIND = 'x-kubernetes-group-version-kind';
 
-/** The paths below `prefix`, and the definitions that they use. Undefined if `value` is not such a document. */
+/** Extracts the paths below `prefix`, and the definitions that they use. Returns undefined if `value` is not an OpenAPI v2 document. */
 export function remoteDocumentOf(value: unknown, prefix: string): RemoteDocument | undefined {
   const { swagger, paths, definitions = {}, parameters = {} } = (value ?? {}) as Record<string, Json>;
   if (swagger !== ('2.0' as unknown) || paths === undefined) return undefined;

@@ -70,7 +70,7 @@ export function schemasFor(names: Iterable<string>, descriptions: Descriptions):
   return Object.fromEntries(schemas.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** The given definitions and all to which they refer, without duplicates. */
+/** Yields the given definitions and every definition that they reference, directly or indirectly, without duplicates. */
 export function* reachableFrom(names: Iterable<string>): Generator<Definition> {
   const seen = new Set(Object.keys(NAMED_SCALARS));
   const queue = [...names];

@@ -2,7 +2,7 @@
 import { QUERY_TYPES } from './paths.ts';
 import type { ParameterV2, PathItemV2 } from './v2-paths.ts';
 
-/** Older versions of kubectl look for these two in the operation itself. */
+/** These two parameters are repeated in each operation, because older versions of kubectl only look for them there. */
 const NOT_SHARED = new Set(['dryRun', 'fieldValidation']);
 const REF = '#/parameters/';
 

@@ -10,7 +10,7 @@ export function pathsInV2(paths: Json): Record<string, PathItemV2> {
   return withSharedParameters(convertPathsToV2(paths, inV2));
 }
 
-/** `schema` is the v3 schema with this name. */
+/** Converts the v3 schema of the definition `id` to OpenAPI v2. */
 export function schemaInV2(id: string, schema: Json): Json {
   // If the schema preserves unknown fields, omit its properties. Otherwise kubectl would report every undeclared field as unknown.
   if (schema[PRESERVES] === true) return { type: 'object', [KIND]: schema[KIND] };

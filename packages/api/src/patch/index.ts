@@ -85,7 +85,8 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
   if (typeof kind === 'string' && kind !== '' && kind !== resource.kind)
     throw invalidPatch(text, `converting (${kind}) to (${resource.kind}): unknown conversion`);
   if (typeof apiVersion !== 'string' || apiVersion === '' || apiVersion === resource.apiVersion) return;
-  // The patched apiVersion is acceptable if it also serves this kind. A custom resource's other versions are not known here.
+  // Accept the patched apiVersion if the kind exists in that version. For a custom resource, accept any version of its group, because its
+  // versions are not known here.
   const isKnown =
     parseGroupVersion(apiVersion).group === resource.group &&
     (rulesOf(resource).isCustom === true || kindFor(apiVersion, resource.kind) !== undefined);

@@ -3,7 +3,7 @@ import { invalid } from '../field-errors.ts';
 
 /**
  * The error for a valid patch that cannot be applied, because of a failed test or a missing path. As in upstream, the response omits the
- * reason. If the reason were among the causes, kubectl would print it instead of the message.
+ * reason. If the reason were listed in `details.causes`, kubectl would print it instead of the message.
  */
 export function unprocessablePatch(why: string | Error): ApiError {
   const error = apiErrorFrom({
@@ -16,7 +16,10 @@ export function unprocessablePatch(why: string | Error): ApiError {
   return error;
 }
 
-/** A strategic merge patch that does not fit the object's lists. Upstream does report this reason, with status 500. */
+/**
+ * The error for a strategic merge patch whose lists cannot be merged. The message includes the reason, as it does in upstream (which uses
+ * status 500).
+ */
 export function unmergeablePatch(why: string): ApiError {
   return apiErrorFrom({ code: 422, reason: 'Invalid', message: why, details: {} });
 }

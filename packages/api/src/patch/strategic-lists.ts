@@ -11,7 +11,7 @@ export interface Element {
   merge(original: Fields, patch: Fields): Fields;
 }
 
-/** The merged list in the original's order, adjusted to the order that the patch gives. */
+/** Merges a patch into a list. Elements keep their original order, except where the patch specifies a different one. */
 export function mergeList(
   original: readonly unknown[],
   patch: readonly unknown[],
@@ -70,8 +70,8 @@ function applyElementDirectives(
 }
 
 /**
- * Sorts the elements named in `order` by that order and the others by `serverOrder`, then interleaves the two. An element that only exists
- * on the server stays before the elements that followed it.
+ * Sorts the elements named in `order` by that order and the others by `serverOrder`, then interleaves the two. An element that is not named
+ * in `order` stays before the elements that followed it in `serverOrder`.
  */
 export function orderBy(
   merged: readonly unknown[],
@@ -114,7 +114,9 @@ export function orderAfterDeletions(
   return [...kept, ...added].slice(0, original.length);
 }
 
-/** Whether the order contains all elements of the patch in sequence. An empty order is always valid. */
+/**
+ * Whether `order` (from `$setElementOrder`) lists all elements of the patch in the same relative order. An empty `order` is always valid.
+ */
 export function isInOrder(
   patch: readonly unknown[],
   order: readonly unknown[],

@@ -20,7 +20,7 @@ export type ScalarType =
   | 'int-or-string'
   /** Any object: RawExtension, FieldsV1. */
   | 'any'
-  /** Any JSON, including zero values: the default value in a schema. */
+  /** Any JSON value, including zero values. Used for fields such as a schema's `default`. */
   | 'json';
 
 export interface Field {
@@ -30,7 +30,7 @@ export interface Field {
   readonly ref: string | undefined;
   /** For `array` and `map`: the type of the elements. */
   readonly items: Field | undefined;
-  /** Whether zero differs from a missing value: `replicas: 0`. */
+  /** Whether a zero value is different from an unset field, as with `replicas: 0`. */
   readonly zeroIsValue: boolean;
   /** For server-side apply: how the elements of the list are owned. */
   readonly listType: 'atomic' | 'set' | 'map' | undefined;

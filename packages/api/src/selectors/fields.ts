@@ -70,11 +70,11 @@ function unescape(raw: string): string {
   });
 }
 
-/** Throws for fields that the resource does not support. `published` are the keys of `fieldsOf`. */
+/** Throws if the selector uses a field that the resource does not support. `published` holds the supported field names. */
 export function checkFieldsSupported(matcher: FieldMatcher, published: ReadonlySet<string>): void {
   const unknown = matcher.requirements.find(({ field }) => !published.has(field))?.field;
   if (unknown === undefined) return;
-  // As in upstream, the message for a kind without selectable fields of its own lists the two common ones.
+  // As in upstream, if the kind only supports `metadata.name` and `metadata.namespace`, the message lists those two fields.
   const names = [...published].sort().map((name) => JSON.stringify(name));
   throw errors.badRequest(
     names.length === 2

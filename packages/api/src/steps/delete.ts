@@ -21,7 +21,7 @@ import type { KubeObject } from '../meta.ts';
 export { type DeletionOptions, FOREGROUND_FINALIZER, ORPHAN_FINALIZER };
 
 export type DeletionPlan =
-  /** If there is an `object`, store it first: watchers see a pod's deletionTimestamp even if it has no grace period. */
+  /** Remove the object. If `object` is set, store it first, so that watchers see a pod's deletionTimestamp even without a grace period. */
   | { readonly action: 'remove'; readonly object?: KubeObject }
   /** Store this object instead. It has a deletionTimestamp and is removed later. */
   | { readonly action: 'mark'; readonly object: KubeObject }

@@ -93,7 +93,10 @@ function setOrDelete<T extends object, K extends keyof T>(target: T, key: K, val
   else target[key] = value;
 }
 
-/** Sets `timeAdded` on taints that lack it. `prepareForCreate` does this for new objects. Updates pass in the server's current time. */
+/**
+ * Sets `timeAdded` on taints that lack it. `prepareForCreate` does this for new objects. For updates, the caller passes the server's
+ * current time as `now`.
+ */
 export function stampTaints(
   rt: NamedResource & WithRules,
   object: KubeObject,

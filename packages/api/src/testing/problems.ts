@@ -1,4 +1,4 @@
-/** Validates a test object that is given as only its relevant fields. */
+/** A test helper that builds an object from a few fields and validates it. */
 import assert from 'node:assert/strict';
 import { applyDefaults } from '../steps/prepare.ts';
 import { fieldErrorMessage } from '../field-errors.ts';
@@ -8,7 +8,10 @@ import { validate } from '../steps/validate.ts';
 
 export type Place = readonly [group: string, plural: string, version?: string];
 
-/** Returns one line for each error. `before` has the fields of the object that this one replaces; both get their defaults first. */
+/**
+ * Returns one line for each validation error. To test an update, pass the old object's fields as `before`. Defaults are applied to both
+ * objects first.
+ */
 export function problems([group, plural, version = 'v1']: Place, fields: object, before?: object): string {
   const resource = findResource(group, version, plural);
   assert.ok(resource, plural);

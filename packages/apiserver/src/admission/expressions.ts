@@ -121,7 +121,7 @@ export class OutOfBudgetError extends EvaluationError {
 
 const QUESTIONS_MAX = 100;
 
-/** The input values that all expressions evaluated for one write share. */
+/** The inputs that are shared by all CEL expressions evaluated for one write request. */
 export class ExpressionInput {
   readonly #attributes: Attributes;
   readonly #authorizer: Authorizer;
@@ -154,8 +154,8 @@ export class ExpressionInput {
   }
 
   /**
-   * Evaluates an expression, starting again whenever it had to wait for an authorization decision. `budget` is the remaining cost that the
-   * write's expressions share. Throws EvaluationError.
+   * Evaluates an expression. If it needs an authorization decision, fetches the decision and evaluates the expression again. `budget` is
+   * the remaining CEL cost budget of the request. Throws EvaluationError.
    */
   async evaluate(
     program: Program,

@@ -95,7 +95,7 @@ export function imagePolicyWebhook(clock: Clock, config: ImagePolicyConfig | und
   };
 }
 
-/** The data about a pod that is sent to the service. Undefined for other writes. */
+/** Builds the image review data to send to the webhook. Returns undefined unless the request creates or updates a pod. */
 function reviewOf(attributes: Attributes): object | undefined {
   const { subresource, operation, object, namespace } = attributes;
   const isPod = isCore(attributes, 'pods') && (operation === 'CREATE' || operation === 'UPDATE');

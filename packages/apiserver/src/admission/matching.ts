@@ -35,8 +35,8 @@ export function isExempt({ resource }: Attributes): boolean {
 }
 
 /**
- * The version of the resource that matches the rules: the request's own, or an equivalent one. Undefined if none matches. Throws 404 if the
- * namespace, whose labels are needed, does not exist.
+ * Returns the version of the resource that matches the rules: either the requested version or an equivalent one. Returns undefined if none
+ * matches. Throws 404 if the namespace selector has to be evaluated and the namespace does not exist.
  */
 export async function matchedAs(
   attributes: Attributes,

@@ -4,8 +4,8 @@ import { type AccessRequest, type Authorizer, permission } from '../authz/author
 import { type AdmissionPlugin, type Attributes, refused } from './plugin.ts';
 
 /**
- * Deleting an owner also deletes the objects that it owns, and may have to wait for them. So users who set owner references must be allowed
- * to delete the object, and users who block an owner's deletion must be allowed to set the owner's finalizers.
+ * Deleting an owner also deletes its dependents, so setting an object's owner references requires permission to delete that object. Setting
+ * `blockOwnerDeletion` can delay the owner's deletion, so it requires permission to update the owner's finalizers.
  */
 export function ownerReferencesPermissionEnforcement(deps: {
   readonly authorizer: Authorizer;

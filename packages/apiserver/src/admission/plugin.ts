@@ -47,7 +47,7 @@ export interface AdmissionPlugin {
   readonly name: string;
   admit?(attributes: Attributes, round: Round): Promise<void> | void;
   validate?(attributes: Attributes): Promise<void> | void;
-  /** Called after all validation, and again if the transaction finds that one of the changed keys was modified meanwhile. */
+  /** Called after all validation. Called again if the transaction fails because a key in the charge was modified concurrently. */
   charge?(attributes: Attributes): Promise<Charge | undefined>;
 }
 
@@ -80,7 +80,7 @@ export class Admission {
     }
   }
 
-  /** Only one plugin has charges: ResourceQuota. */
+  /** Returns the extra changes to store in the write's transaction. Only the ResourceQuota plugin produces any. */
   async charge(attributes: Attributes): Promise<Charge | undefined> {
     for (const plugin of this.#charging) {
       const charge = await plugin.charge?.(attributes);

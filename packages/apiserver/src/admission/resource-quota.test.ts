@@ -19,7 +19,7 @@ async function quota(
   const body = { ...made, status: { hard, used } };
   const { code, text } = await api.ask(`PUT ${NS}/resourcequotas/${name}/status`, { body });
   assert.equal(code, 200, text);
-  // A linearizable read, after which the server's cache has the quota.
+  // This linearizable read ensures that the server's cache contains the quota.
   await api.ask(`GET ${NS}/resourcequotas`);
 }
 
@@ -120,7 +120,7 @@ test('a write waits for the status of a new or changed quota, but only once if t
   await api.namespace('team');
   const patch = (path: string, body: object) =>
     api.ask(`PATCH ${NS}/resourcequotas/${path}`, { body, type: 'application/merge-patch+json' });
-  /** Creates a pod, and runs `meanwhile` before the response. */
+  /** Sends a request to create a pod, and calls `meanwhile` before awaiting the response. */
   const create = async (name: string, meanwhile: () => unknown) => {
     await api.ask(`GET ${NS}/resourcequotas`);
     const answer = api.ask(`POST ${NS}/pods`, { body: pod(name) });

@@ -44,10 +44,16 @@ export function resourceQuotaAdmission(deps: {
 }): AdmissionPlugin {
   const { lookup, clock, upToDate, flags } = deps;
   const locks = new NamespaceLocks();
-  /** Limits for which the wait has already timed out, so that only one write is delayed while the controller is down. */
+  /**
+   * Quota limits for which `waitForStatus` has already timed out. Later writes skip the wait, so that only one write is delayed while the
+   * quota controller is down.
+   */
   const overdue = new Set<string>();
 
-  /** Only the limits in the status are enforced, so without this wait an object created right after its quota would bypass it. */
+  /**
+   * Waits for the quota controller to copy `spec.hard` to `status.hard`. Only the limits in the status are enforced, so an object created
+   * right after its quota would otherwise bypass the quota.
+   */
   async function waitForStatus({ namespace, resource }: Attributes): Promise<void> {
     const deadline = clock.monotonic() + STATUS_WAIT_MS;
     for (;;) {

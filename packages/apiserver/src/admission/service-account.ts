@@ -6,7 +6,7 @@ import { type AdmissionPlugin, type Attributes, isCoreObject, refused } from './
 const DEFAULT_NAME = 'default';
 export const TOKEN_MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 const TOKEN_SECONDS = 3607;
-/** A controller creates the default account of a namespace shortly after the namespace. */
+/** How many times to look for a namespace's default ServiceAccount, which a controller creates shortly after the namespace. */
 const DEFAULT_ACCOUNT_ATTEMPTS = 20;
 const DEFAULT_ACCOUNT_PAUSE_MS = 100;
 

@@ -68,7 +68,7 @@ export class Aggregator {
   constructor(deps: AggregatorDeps) {
     this.#deps = deps;
     const found = deps.served.find(APIService.group, APIService.version, APIService.resource);
-    // `--runtime-config` may hide the kind from clients.
+    // Fall back to the built-in resource, because `--runtime-config` may have disabled APIServices for clients.
     this.#resource = found ?? servedBuiltIn(APIService);
     this.#cache = deps.objects.of(this.#resource);
     this.#documents = new RemoteDocuments(deps.objects.clock);

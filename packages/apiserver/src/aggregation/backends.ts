@@ -14,7 +14,7 @@ import type { ApiServerFlags } from '../flags.ts';
 import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts';
 import type { ServicePort } from '../services/service-agent.ts';
 
-/** Returns an agent for TLS connections to a Service, by any route to one of its endpoints. */
+/** Returns an agent that opens TLS connections to one of a Service's endpoints. The implementation chooses the network route. */
 export type AgentFor = (service: ServicePort, tls: BackendTls) => Agent;
 
 export interface BackendTls {

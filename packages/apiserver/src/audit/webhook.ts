@@ -15,8 +15,8 @@ const TRIES_MAX = 4;
 const FIRST_PAUSE_MS = 1000;
 
 /**
- * Sends audit events to a server, several in one request and without delaying the API requests. If the server is unavailable for long, new
- * events are dropped, and their number is logged.
+ * Sends audit events to a webhook in batches, without delaying API requests. If the webhook is unavailable for a long time, new events are
+ * dropped, and the number of dropped events is logged.
  */
 export class AuditWebhook implements AuditSink {
   readonly #options: AuditWebhookOptions;

@@ -68,7 +68,10 @@ function rejectDangerous({ resource, name, subresource }: AccessRequest): void {
   if (why !== undefined) throw errors.forbidden({ group: AUTHENTICATION, resource }, name, why);
 }
 
-/** The permission does not name the node, so that a DaemonSet's pods can share it. */
+/**
+ * The mode for impersonating the node that the requester runs on. The required permission does not name the node, so that one RBAC rule
+ * covers all pods of a DaemonSet.
+ */
 const associatedNode: Mode = {
   ...constrained(
     'associated-node',

@@ -59,7 +59,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 
   /**
-   * `warnAfterSeconds` is the time after which the client should have renewed the token. It is only set if the token is valid for longer.
+   * Issues a token. `warnAfterSeconds` is the time after which the client should have renewed it, and is only set if the token's lifetime
+   * is longer than that.
    */
   async issue(
     claims: KubernetesClaims,

@@ -46,9 +46,9 @@ export interface ListedRules {
 const PROBES = new Set(['/healthz', '/livez', '/readyz']);
 
 /**
- * The first authorizer that allows a request decides. If none does, it is forbidden with all reasons. Members of `system:masters` may do
- * anything. Before a request is denied, the caches are synced once with etcd, because the role may have just been bound through another
- * server.
+ * Asks each authorizer in turn, until one allows the request. If none does, the request is forbidden, and the error includes each
+ * authorizer's reason. Members of `system:masters` may do anything. Before a request is denied, the caches are synced once with etcd,
+ * because a role binding may have just been created through another API server.
  */
 export class UnionAuthorizer implements Authorizer {
   #authorizers: readonly Authorizer[];
@@ -93,7 +93,10 @@ export class UnionAuthorizer implements Authorizer {
   }
 }
 
-/** Builds an additional permission check that the server makes while handling a request. By default it is for a whole core resource. */
+/**
+ * Builds an additional permission check that the server makes while handling a request. The group defaults to the core group, and the
+ * namespace and name default to empty.
+ */
 export function permission(
   user: User,
   verb: string,

@@ -107,7 +107,7 @@ test(`S2 rules that cover a role allow everything that the role allows (seed ${S
   let covered = 0;
   for (let i = 0; i < CASES; i++) {
     const held = rules(random);
-    // Half of the wanted rules are similar to those held, because random ones would hardly ever be covered.
+    // In half of the cases, derive `wanted` from `held`, because `held` would hardly ever cover completely random rules.
     const wanted = random.float() < 0.5 ? [{ ...(held[0] ?? rule(random)), verbs: ['get'] }] : rules(random);
     if (uncovered(held, wanted).length > 0) continue;
     covered++;

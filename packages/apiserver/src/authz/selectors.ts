@@ -10,7 +10,10 @@ import {
 import { attempt } from '@kubelab/component-base';
 import type { AccessRequest } from './authorizer.ts';
 
-/** Omits unsupported requirements. That is safe, because the review then covers more objects. */
+/**
+ * Formats an access review's field selector as text. Unsupported requirements are omitted, which is safe because the user then needs access
+ * to more objects.
+ */
 export function fieldSelectorText(selector: FieldSelectorAttributes | undefined): string | undefined {
   if (selector?.rawSelector) return selector.rawSelector;
   const requirements = (selector?.requirements ?? []).flatMap(({ key, operator, values = [] }) => {

@@ -15,8 +15,8 @@ export interface Wanted<T extends KubeObject = KubeObject> {
 }
 
 /**
- * Creates a `Wanted`, and checks at compile time that `object` and `complete` have the same type. The type of a list of mixed kinds cannot
- * express that.
+ * Creates a `Wanted`, and checks at compile time that `object` and `complete` have the same type. The `Wanted[]` type cannot enforce this,
+ * because such a list contains different kinds.
  */
 export function wanted<T extends KubeObject>(
   resource: ServedResource,
@@ -49,7 +49,9 @@ export async function ensureAll(objects: Objects, list: readonly Wanted[]): Prom
   for (const one of list) await addMissingParts(objects, one);
 }
 
-/** Creates one object together with the keys that it claims; does nothing if it exists. Throws AlreadyExists or ClaimTakenError. */
+/**
+ * Creates an object if it does not exist, together with the etcd keys that reserve values for it. Throws AlreadyExists or ClaimTakenError.
+ */
 export async function ensureOne<T extends KubeObject>(
   objects: Objects,
   resource: ServedResource,

@@ -144,7 +144,8 @@ export class MasterService {
       subsets: byPort.map(({ addresses, ports }) => ({ addresses: addresses.map((ip) => ({ ip })), ports })),
     };
     await this.#write(Endpoints, endpoints);
-    // A slice has only one list of ports. Servers only use different ports if they share an address, as processes on one machine do.
+    // An EndpointSlice has only one list of ports, so only the servers on the first port are listed. Servers only use different ports if
+    // they share an address, for example as processes on one machine.
     const first = byPort[0];
     const slice: EndpointSlice = {
       kind: 'EndpointSlice',
@@ -196,7 +197,7 @@ function meta(labels: Record<string, string>): KubeObject['metadata'] {
   return { name: NAME, namespace: NAMESPACE, labels } as unknown as KubeObject['metadata'];
 }
 
-/** Groups `10.0.0.1:6443` by port, in ascending order, which is how JavaScript sorts integer keys. */
+/** Groups addresses such as `10.0.0.1:6443` by port. The ports are in ascending order, because JavaScript sorts integer keys. */
 function groupByPort(alive: readonly string[]): Record<string, string[]> {
   const groups: Record<string, string[]> = {};
   for (const place of alive) {

@@ -172,7 +172,7 @@ export class CacheEntry {
     this.#object = undefined;
   }
 
-  /** Frees all but the text, because old versions are kept for watches but rarely read. */
+  /** Frees everything except the JSON text, because old versions are kept for watches but are rarely read. */
   release(): void {
     this.#object = undefined;
     this.#labels = undefined;
@@ -257,7 +257,7 @@ export function spliceRevision(stored: Uint8Array, revision: number): Uint8Array
   ];
 }
 
-/** Whether only kind and apiVersion precede the metadata, so that the brace found belongs to the metadata. */
+/** Whether only `kind` and `apiVersion` precede `metadataAt`, which proves that it is the object's top-level `metadata`. */
 function isPlainHead(head: Buffer, metadataAt: number): boolean {
   const text = head.toString('latin1', 0, metadataAt);
   return /^\{"kind":"[\w.]+","apiVersion":"[\w./-]+",$/.test(text);

@@ -14,8 +14,8 @@ export class NotFreshError extends Error {
 }
 
 /**
- * Makes reads from the cache linearizable: a reader waits until the cache has reached the revision that the store had *after* the request.
- * Readers in one turn of the event loop share one request to the store.
+ * Makes reads from the cache linearizable. After a request arrives, the reader fetches etcd's current revision and waits for the cache to
+ * reach it. Readers in the same turn of the event loop share one request to etcd.
  */
 export class Freshness {
   readonly #cache: WatchCache;

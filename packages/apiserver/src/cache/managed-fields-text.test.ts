@@ -24,7 +24,7 @@ test('a cache entry returns any object correctly, with and without managed field
   });
   fc.assert(
     fc.property(objects, (made) => {
-      // Compares plain objects, as JSON returns them.
+      // Round-trip the generated values through JSON, so that the test compares plain objects.
       const { labels, managedFields, nested } = JSON.parse(JSON.stringify(made)) as typeof made;
       const metadata = { name: 'x', labels, ...(managedFields !== undefined && { managedFields }) };
       const object = {

@@ -88,7 +88,7 @@ export class ResourceCache {
     return found;
   }
 
-  /** Replaces the content by a complete read at `revision`: open watches end, and the history is dropped. */
+  /** Replaces the cache's contents with a full list read at `revision`. Open watches are closed, and the history is dropped. */
   reset(entries: readonly CacheEntry[], revision: number): void {
     this.closeWatchers('expired');
     this.#version++;
@@ -133,7 +133,8 @@ export class ResourceCache {
   }
 
   /**
-   * Returns the entry for a value that this server has just written. The write's watch event shares it, so that the value is parsed once.
+   * Returns the entry for a value that this server has just written. The watch event for the write reuses this entry, so that the value is
+   * parsed only once.
    */
   written(key: string, revision: number, value: Uint8Array, type: WatchEventType): CacheEntry {
     const entry = CacheEntry.fromStored(key, revision, value, type);
@@ -200,7 +201,7 @@ export class ResourceCache {
     for (const watcher of this.#watchers) watcher.bookmark(revision);
   }
 
-  /** Without this, a resource that no longer changes would keep its last few thousand changes forever. */
+  /** Drops old events from the history. Otherwise a resource that no longer changes would keep its last few thousand events forever. */
   trimHistory(nowMs: number): void {
     this.#history.trim(nowMs);
   }

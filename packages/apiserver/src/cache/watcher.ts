@@ -42,11 +42,11 @@ export class RefusedWatch implements EventSource {
 }
 
 export interface WatchFilter {
-  /** A key prefix such as `default/`, which is a cheap check before the selectors. */
+  /** A key prefix such as `default/`. It is checked before the selectors, because that is cheaper. */
   readonly keyPrefix: string;
   /** The complete key, if the watch is for one object. */
   readonly key?: string | undefined;
-  /** An index and a value that every matching object has in that index. The cache uses it to skip other objects. */
+  /** Set if all matching objects have the same value in an index. The cache uses this index and value to skip other objects. */
   readonly indexed?: { readonly index: string; readonly value: string } | undefined;
   matches(entry: CacheEntry): boolean;
 }
@@ -160,7 +160,10 @@ export class Watcher implements EventSource {
   }
 }
 
-/** A change that is being dispatched to watches. Watches that see it the same way share one event, so that it is encoded only once. */
+/**
+ * A change that is being dispatched to watches. Watches that receive the same event type for it share one event, which is encoded only
+ * once.
+ */
 export class Change {
   readonly revision: number;
   readonly entry: CacheEntry;

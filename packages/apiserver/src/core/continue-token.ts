@@ -13,7 +13,7 @@ export interface ContinueToken {
   readonly sinceMs?: number | undefined;
 }
 
-/** The lifetime that Kubernetes guarantees by default. It applies even if etcd keeps more history for recordings. */
+/** The lifetime of a continue token, equal to Kubernetes' default. It applies even if etcd keeps a longer history for `kubelab record`. */
 export const CONTINUE_TTL_MS = 300_000;
 
 const KEY_LENGTH_MAX = 1024;

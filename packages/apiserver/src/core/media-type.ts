@@ -1,4 +1,4 @@
-/** The format that the client accepts. `as` is the projection, `format` the encoding. */
+/** The result of content negotiation. `format` is the encoding, and `as` selects the whole object, a Table or only the metadata. */
 export interface Negotiated {
   readonly format: 'json' | 'yaml' | 'protobuf';
   readonly as: 'object' | 'table' | 'metadata';

@@ -102,7 +102,7 @@ export type Outcome =
   | {
       readonly kind: 'watch';
       readonly watcher: EventSource;
-      /** Selects among the objects after they were converted to the requested version. */
+      /** A filter that is applied to each object after it has been converted to the requested version. */
       readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;
       readonly timeoutMs: number;
     }

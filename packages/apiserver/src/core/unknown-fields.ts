@@ -3,7 +3,10 @@ export interface Shape {
   readonly [field: string]: true | Shape | readonly [Shape];
 }
 
-/** Throws an Error if a configuration is of another kind, or one that names all its unknown fields, like Kubernetes' strict decoding. */
+/**
+ * Throws an Error if the configuration has the wrong kind or has unknown fields. As in Kubernetes' strict decoding, the error lists all
+ * unknown fields.
+ */
 export function checkConfiguration(
   value: { apiVersion?: string; kind?: string },
   kind: string,

@@ -1,4 +1,4 @@
-/** The CEL types for the values of a schema, with the largest sizes that fit into a request. */
+/** Derives CEL types from a schema. For cost estimation, each type has a maximum size, based on what fits into a request. */
 import {
   BOOL,
   BYTES,
@@ -74,7 +74,7 @@ function makeType(schema: Schema, isResource: boolean): CelType | undefined {
       const type = celTypeOf(values);
       if (type === undefined) return undefined;
       const elementsMax = schema.maxProperties ?? Math.floor(TEXT_BYTES_MAX / ((type.bytesMin ?? 0) + 6));
-      // Upstream estimates a map's keys as empty, because their length is not limited.
+      // Upstream's cost estimate treats a map's keys as empty strings, because a schema cannot limit their length.
       return { ...mapOf({ ...STRING, elementsMax: 0 }, type), elementsMax, bytesMin: 2, nullable };
     }
     default:
@@ -133,6 +133,6 @@ function objectType(schema: Schema, isResource: boolean): CelType {
     const type = celTypeOf(property);
     if (type !== undefined) bytesMin += name.length + (type.bytesMin ?? 0) + 4;
   }
-  // Upstream gives objects no size, so that comparing two of them is cheap.
+  // As in upstream, objects have size 0 in cost estimates, so comparing two objects counts as cheap.
   return { ...structOf('object', field), elementsMax: 0, bytesMin };
 }

@@ -12,7 +12,7 @@ export interface CleanupDeps {
   readonly objects: Objects;
   readonly get: (name: string) => CustomResourceDefinition | undefined;
   readonly update: (name: string, decide: (crd: CustomResourceDefinition) => Change) => Promise<void>;
-  /** The resource in the storage version, even if that is not served. Undefined if the definition was never established. */
+  /** Returns the CRD's resource in its storage version, even if that version is not served. Undefined if the CRD was never established. */
   readonly storedAs: (crd: CustomResourceDefinition) => ServedResource | undefined;
 }
 

@@ -25,8 +25,8 @@ export function withCondition(status: Status | undefined, condition: Condition, 
 }
 
 /**
- * The status that a definition should have: its accepted names, and whether it is served. Names belong to the definition that got them
- * first; `others` are the other definitions of the group.
+ * Computes a CRD's status: its accepted names, and whether it is established. If names conflict, the CRD that had a name accepted first
+ * keeps it. `others` are the other CRDs in the group.
  */
 export function planStatus(
   crd: CustomResourceDefinition,

@@ -45,7 +45,7 @@ export function formatError(format: string, value: string): boolean {
   return Object.hasOwn(FORMATS, format) && FORMATS[format]?.(value) === false;
 }
 
-/** Formats that Kubernetes knows besides those that are validated here. */
+/** Formats that Kubernetes recognizes, but that are not validated here. */
 const OTHER_FORMATS = new Set(
   'bsonobjectid creditcard hexcolor isbn isbn10 isbn13 k8slongname k8sshortname password rgbcolor ssn'.split(
     ' ',

@@ -1,4 +1,4 @@
-/** kubectl's JSONPath, as far as columns need it: `.spec.ports[*].port`, `.status.conditions[?(@.type=="Ready")].status`. */
+/** The subset of kubectl's JSONPath that printer columns need: `.spec.ports[*].port`, `.status.conditions[?(@.type=="Ready")].status`. */
 
 type Find = (values: readonly unknown[]) => unknown[];
 

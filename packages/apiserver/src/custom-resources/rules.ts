@@ -107,7 +107,10 @@ export const hasRules = oncePer((schema: Schema): boolean => {
   return parts.some((part) => part !== undefined && hasRules(part));
 });
 
-/** Evaluates the rules of a schema for a custom object. Failures of unchanged values go to `warn` (validation ratcheting). */
+/**
+ * Evaluates the rules of a schema for a custom object. If a rule fails for a value that has not changed, it only causes a warning
+ * (validation ratcheting).
+ */
 export function checkRules(
   schema: Schema,
   object: unknown,

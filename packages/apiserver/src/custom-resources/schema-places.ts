@@ -5,11 +5,15 @@ export interface SchemaPlace {
   readonly path: string;
   readonly level: 'root' | 'item' | 'field';
   readonly depth: number;
-  /** Set for schemas inside a resource's `metadata`, `kind` or `apiVersion`. It is the reason why defaults are not allowed there. */
+  /**
+   * Set inside the top-level `metadata`, `kind` or `apiVersion`, where defaults are not allowed. The value is used in the error message.
+   */
   readonly noDefaults?: string;
-  /** Set for schemas inside an embedded object's apiVersion, kind or metadata. It is the path from that object. */
+  /** For a schema inside an embedded object's `apiVersion`, `kind` or `metadata`, its path relative to the embedded object. */
   readonly metaPath?: readonly string[];
-  /** Set if the items of a list cannot be matched with old ones, so that rules cannot use `oldSelf`. */
+  /**
+   * Set inside a list whose items cannot be matched with their old versions, so rules cannot use `oldSelf`. The value is the list's path.
+   */
   readonly uncorrelated?: string;
   /** The largest number of times that the value can occur in one object; undefined if only the size of a request limits it. */
   readonly countMax: number | undefined;
@@ -17,7 +21,7 @@ export interface SchemaPlace {
 
 export const rootPlace = (path: string): SchemaPlace => ({ path, level: 'root', depth: 0, countMax: 1 });
 
-/** The nested schemas that describe parts of the value, with their places. */
+/** Yields the schemas nested in this one, such as those of its properties and items, each with its `SchemaPlace`. */
 export function* innerOf(schema: Schema, place: SchemaPlace): Generator<[Schema, SchemaPlace]> {
   const { path } = place;
   const depth = place.depth + 1;
@@ -69,7 +73,7 @@ export function* innerOf(schema: Schema, place: SchemaPlace): Generator<[Schema,
   }
 }
 
-/** The nested schema to which `.spec.names['first']` refers. */
+/** Returns the nested schema at a path such as `.spec.names['first']`. */
 export function schemaAt(schema: Schema, path: string): Schema | undefined {
   if (!/^(\.[^.[\]']+|\['(?:[^'\\]|\\.)*'\])+$/.test(path)) return undefined;
   let at: Schema | undefined = schema;

@@ -62,7 +62,8 @@ function servedVersion(
   const names = crd.status?.acceptedNames ?? crd.spec.names;
   const apiVersion = groupVersion(group, version.name);
   const schema = schemaOf(version);
-  // The name contains the revision, because the schema may change and generations can repeat after a reset.
+  // The name includes the CRD's revision, so that it changes with the schema. The generation cannot be used, because it can repeat after
+  // `kubelab reset`.
   const schemaName = `${apiVersion}/${names.kind}@${crd.metadata.uid}:${revision}`;
   const kind = { group, version: version.name, kind: names.kind };
   const fields = selectableFieldsOf(version);
@@ -163,7 +164,7 @@ function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): Kind
     allowsUnconditionalUpdate: false,
     acceptsAnyFinalizer: true,
     applyDefaults: (object) => applySchemaDefaults(schema, object),
-    // Status changes also increment the generation, unless there is a status subresource, in which case an update cannot change the status.
+    // Any change outside `metadata` increments the generation. That includes the status, unless the CRD has a status subresource.
     desiredState: (object) => ({ ...object, metadata: null }),
     prepareForCreate: (object: WithStatus) => {
       if (hasStatus) delete object.status;
@@ -262,7 +263,7 @@ const SCALAR: Field = {
   patchStrategies: [],
 };
 
-/** A value without a schema. Fields of its objects are owned individually, and its lists are atomic. */
+/** The type of a value without a schema. For server-side apply, its object fields are owned individually, and its lists are atomic. */
 const ANY: Field = {
   ...SCALAR,
   type: 'map',
@@ -272,8 +273,7 @@ const ANY: Field = {
 };
 
 /**
- * The schema in the form that server-side apply needs, which determines the ownership of fields. Nested definitions are created on first
- * use.
+ * Converts a schema to the `Definition` that server-side apply uses to track field ownership. Nested definitions are created on first use.
  */
 function objectDefinition(
   definitions: Map<string, () => Definition>,

@@ -1,4 +1,4 @@
-/** Converts a custom object to the form of its schema: removes unknown fields and checks the metadata. */
+/** Makes a custom object conform to its schema: prunes unknown fields and checks the metadata. */
 import { ownValue } from '@kubelab/api';
 import { conform, type Conformed, isObject } from '@kubelab/api/server';
 import {

@@ -93,7 +93,10 @@ type PartCheck = (
   old: CustomResourceDefinition | undefined,
 ) => Iterable<FieldError>;
 
-/** The per-version fields. If a field is the same in all versions, errors use its top-level path in upstream's internal type. */
+/**
+ * The fields that each CRD version has. If a field is the same in all versions, upstream's internal type stores it directly in the spec, so
+ * errors are reported at that path.
+ */
 const PARTS: readonly { field: keyof Version; shared?: string; check: PartCheck }[] = [
   { field: 'schema', shared: 'validation', check: schemaErrors },
   { field: 'subresources', check: scaleErrors },
@@ -133,7 +136,7 @@ function* schemaErrors(version: Version, path: string, old: CustomResourceDefini
   const schema = version.schema?.openAPIV3Schema;
   if (schema === undefined) return;
   const at = `${path}.openAPIV3Schema`;
-  // An accepted schema stays valid, even if limits have become stricter since.
+  // Skip validation if the schema is unchanged, because the limits may have become stricter since it was stored.
   const before = old?.spec.versions.find(({ name }) => name === version.name);
   if (before !== undefined && semanticEqual(before.schema, version.schema)) return;
   if (version.subresources?.status !== undefined) yield* statusRootErrors(schema, at);

@@ -6,7 +6,7 @@ import { CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { Change, type EventSource, type OutEvent, type WatchEnd } from '../cache/watcher.ts';
 import type { Outcome } from '../core/messages.ts';
 
-/** Conversions that needed no webhook are cached for each schema. */
+/** A cache of the conversion results that did not need a webhook, keyed by entry and then by target schema. */
 const views = new WeakMap<CacheEntry, Map<string, CacheEntry>>();
 /** Webhook conversions in progress. Concurrent readers of the same object share the result. */
 const inFlight = new WeakMap<CacheEntry, Map<string, PartOfBatch>>();
@@ -17,7 +17,7 @@ interface PartOfBatch {
 /** The limits for one request to a webhook, whose response may be up to 3 MiB. */
 const BATCH_OBJECTS_MAX = 500;
 const BATCH_BYTES_MAX = 1024 * 1024;
-/** Stored objects begin with kind and apiVersion, within this distance. */
+/** A stored object's `kind` and `apiVersion` appear within this many bytes of its start. */
 const TYPE_WITHIN_BYTES = 512;
 
 function isCurrent(entry: CacheEntry, { apiVersion, conversion }: ServedResource): boolean {
@@ -35,7 +35,7 @@ export function isStoredInOldVersion({ conversion }: ServedResource, stored: Cac
   return today !== undefined && !hasVersion(stored, today);
 }
 
-/** The objects in the version of the resource. Throws if a webhook fails to convert them. */
+/** Converts the entries to the API version of `resource`. Throws if a conversion webhook fails. */
 export async function entriesAs(
   resource: ServedResource,
   entries: readonly CacheEntry[],

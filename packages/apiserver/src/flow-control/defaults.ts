@@ -83,7 +83,7 @@ const controllerManager = users('system:kube-controller-manager');
 const scheduler = users('system:kube-scheduler');
 const candidates = [...controllerManager, ...scheduler, ...systemAccounts];
 
-/** A schema without a rule matches all requests of its subjects. */
+/** One default FlowSchema. If `rule` is omitted, the FlowSchema matches all requests from its subjects. */
 type Row = [
   name: string,
   level: string,

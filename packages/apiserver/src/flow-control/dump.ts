@@ -38,7 +38,7 @@ export function dumpQueues(levels: readonly Level[]): string {
   return table(QUEUE_COLUMNS, rows);
 }
 
-/** Running requests are no longer in a queue. */
+/** Formats a table of the waiting and running requests. Running requests have no queue position. */
 export function dumpRequests(levels: readonly Level[], hasDetails: boolean): string {
   const rows = levels.flatMap((level) => {
     const rowOf = (request: RequestRecord, place: number): Row => [

@@ -134,7 +134,7 @@ test('custom flow schemas apply, and response headers identify the schema and pr
 test("a level respects its borrowing limit, and cannot borrow the exempt level's reserved seats", async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
-  /** Changes a level, then counts the concurrent requests that `global-default` runs. */
+  /** Patches a priority level, then counts how many requests `global-default` can run concurrently. */
   async function seatsAfter(name: string, spec: object) {
     const path = `/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/${name}`;
     const { code } = await api.ask(`PATCH ${path}`, { body: { spec }, type: 'application/merge-patch+json' });

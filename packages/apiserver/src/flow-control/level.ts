@@ -94,7 +94,7 @@ export class Level {
     return this.nominal + Math.round(this.nominal * this.#borrowingShare);
   }
 
-  /** Gives the request its seats. */
+  /** Marks the request as running, and counts its seats as in use. */
   start(request: RequestRecord): void {
     this.inUse += request.width;
     this.totals.dispatched++;
@@ -106,7 +106,9 @@ export class Level {
     this.executing.delete(request);
   }
 
-  /** Adds the request to the shortest queue of its flow; undefined if that is full. The returned function removes it again. */
+  /**
+   * Adds the request to the shortest of its flow's queues, and returns a function that removes it. Returns undefined if that queue is full.
+   */
   enqueue(request: RequestRecord, start: () => void): (() => void) | undefined {
     // Flows of several schemas may have the same user or namespace.
     const flow = `${request.schema}/${request.flow}`;

@@ -25,11 +25,14 @@ export interface GrpcListenerOptions {
   readonly log: Logger;
 }
 
-/** Room for the envelope around the largest body. */
+/** The maximum gRPC message size: the largest request body, plus room for the message's other fields. */
 const RECEIVE_BYTES_MAX = BODY_BYTES_MAX + 64 * 1024;
 const STOP_GRACE_MS = 1000;
 
-/** The gRPC service kubelab.api.v1.KubeApi: the same requests without HTTP/1.1, and all watches of a component on one stream. */
+/**
+ * The gRPC service kubelab.api.v1.KubeApi. It serves the same requests as the REST API, and multiplexes all watches of a component on one
+ * stream.
+ */
 export class GrpcListener {
   readonly #options: GrpcListenerOptions;
   readonly #server = new GrpcServer({ receiveBytesMax: RECEIVE_BYTES_MAX });

@@ -12,8 +12,9 @@ export interface TlsFiles {
 }
 
 /**
- * Handles TLS before the gRPC library, which only supports "certificate required" and "not requested". Here a certificate is requested but
- * optional, and connections with an invalid one are closed. The client's identity is read once for each connection.
+ * Terminates TLS in front of the gRPC library, because the library does not support optional client certificates. This listener requests a
+ * certificate without requiring one, and closes connections that present an invalid one. The client's identity is read once for each
+ * connection.
  */
 export class TlsListener {
   readonly #server: Server;
@@ -56,7 +57,7 @@ export class TlsListener {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Accepts no more connections. Open ones stay. */
+  /** Stops accepting connections, but does not close the open ones. */
   stopListening(): void {
     this.#server.close();
   }

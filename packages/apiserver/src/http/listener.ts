@@ -26,7 +26,7 @@ import { type AnyResponse, writeResponse } from './write-response.ts';
 export interface RestListenerOptions {
   readonly pipeline: Pipeline;
   readonly tls: TlsFiles & {
-    /** The CA of front proxies, which may specify a request's user. */
+    /** The CA that signs the certificates of front proxies, which are trusted to specify a request's user. */
     readonly frontProxyCa?: string | Buffer | undefined;
   };
   readonly upgrade: (request: ApiRequest, connection: Upgraded) => Promise<void>;

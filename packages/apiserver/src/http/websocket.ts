@@ -32,14 +32,14 @@ async function acceptWebSocket({ raw, socket, head }: Upgraded): Promise<WebSock
   return new Promise((resolve) => server.handleUpgrade(raw, socket, head, resolve));
 }
 
-/** Extracts the error from a response that should have been a stream. */
+/** Extracts the error from a response that has a Status instead of the expected stream. */
 function errorOf(response: ApiResponse): ApiError {
   const status =
     response.kind === 'body' ? (JSON.parse(Buffer.from(wholeBody(response.body)).toString()) as Status) : {};
   return apiErrorFrom(status);
 }
 
-/** If more than this is buffered for a slow client, no more events are read. The watch's own buffer limit then ends it. */
+/** If more than this many bytes are buffered for a slow client, no more events are read. The watch then ends when its own buffer fills. */
 const WAITING_BYTES_MAX = 1024 * 1024;
 const POLL_MS = 20;
 

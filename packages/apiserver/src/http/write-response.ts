@@ -43,7 +43,7 @@ function isOnePiece(body: AnyBodyResponse['body']): body is Uint8Array {
   return body instanceof Uint8Array && body.length <= PIECE_BYTES;
 }
 
-/** Node's response object would wait for trailers, and so need a second write to the socket to end each response. */
+/** Writes directly to the HTTP/2 stream. Node's response object would wait for trailers, which takes a second socket write per response. */
 function writeAtOnce(stream: ServerHttp2Stream, code: number, headers: Headers, body: Uint8Array): void {
   if (stream.closed || stream.destroyed) return;
   stream.respond({ ...headers, ':status': code });
@@ -67,7 +67,7 @@ async function writeBody(to: AnyResponse, body: AnyBodyResponse['body'], signal:
   to.end();
 }
 
-/** Resolves when the connection no longer needs the piece's memory, or when the client has disconnected. */
+/** Writes `piece`, and resolves when its buffer can be reused or the client has disconnected. */
 function sent(to: AnyResponse, piece: Uint8Array, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {
@@ -115,7 +115,7 @@ async function writeStream(to: AnyResponse, { body }: StreamResponse, signal: Ab
   to.end();
 }
 
-/** Resolves when there is room again, or when the client has disconnected. */
+/** Resolves when the response's write buffer has drained, or when the client has disconnected. */
 async function drained(to: AnyResponse, signal: AbortSignal): Promise<void> {
   // An error on the response also aborts the signal, which the callers check.
   await once(to, 'drain', { signal }).catch(() => undefined);

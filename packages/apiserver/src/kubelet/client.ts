@@ -26,7 +26,7 @@ export interface Upgraded {
   readonly head: Buffer;
 }
 
-/** A client of the kubelets. Their certificates are verified for the node's *name*, whatever the address is. */
+/** A client for the kubelets. A kubelet's certificate is verified against the node's *name*, not against its address. */
 export class KubeletClient {
   /** The service that provides logs for the lab's own processes, which appear as pods without a node. */
   readonly members: KubeletAddress | undefined;

@@ -1,7 +1,7 @@
 import { errors, Node, Pod } from '@kubelab/api';
 import type { Lookup } from '../registry/lookup.ts';
 
-/** The address of a node's kubelet. Its certificate must contain the name. */
+/** The address of a node's kubelet. The kubelet's certificate must contain `nodeName`. */
 export interface KubeletAddress {
   readonly host: string;
   readonly port: number;

@@ -92,7 +92,7 @@ function target(call: Call, pod: Pod): { path: string; nodeName: string } {
   };
 }
 
-/** The kubelet uses other names for stdin, stdout and stderr. */
+/** Converts the query to the kubelet's parameters, which have different names for stdin, stdout and stderr. */
 function kubeletOptions(query: URLSearchParams, isForward: boolean): URLSearchParams {
   const options = new URLSearchParams();
   if (isForward) {

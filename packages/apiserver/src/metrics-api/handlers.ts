@@ -17,7 +17,7 @@ import type { Summary, Usage, UsageReader } from './usage.ts';
 /** The annotation for usage that is declared rather than measured, because hollow nodes run no processes. */
 const DECLARED = { 'kubelab.dev/usage': 'declared: the node is hollow, its containers have no processes' };
 const HOLLOW_RUNTIME = 'hollow://';
-/** The time over which the kubelets measure. */
+/** The `window` of a metrics object: the interval over which the kubelets measure usage. */
 const WINDOW = '10s';
 
 /** The metrics API for `kubectl top` and autoscalers, which in other clusters is provided by the metrics server. */

@@ -9,7 +9,7 @@ export interface NonResourceRoute {
   readonly path: string;
   /** Also handles all paths below this one. */
   readonly below?: boolean;
-  /** Routes without this only accept GET and HEAD. */
+  /** Whether the route also accepts POST. By default, only GET and HEAD are accepted. */
   readonly takesPost?: boolean;
   handle(
     request: ApiRequest,
@@ -18,7 +18,7 @@ export interface NonResourceRoute {
   ): Promise<BodyResponse | undefined> | BodyResponse | undefined;
 }
 
-/** Paths without a resource: health, version, discovery, OpenAPI, metrics. */
+/** Creates the handler for non-resource paths: health, version, discovery, OpenAPI and metrics. */
 export function nonResourceHandler(routes: readonly NonResourceRoute[]) {
   return async (request: ApiRequest, info: RequestInfo, user: User): Promise<BodyResponse> => {
     const path = info.path.length > 1 ? info.path.replace(/\/+$/, '') : info.path;

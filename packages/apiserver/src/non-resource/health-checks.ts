@@ -6,7 +6,9 @@ const ETCD_TIMEOUT_MS = 2000;
 
 /** Maps each startup step to the upstream post-start hooks that it replaces. A hook's check passes once its step is done. */
 const HOOKS = {
-  /** One cache replaces all informers, and admission reads from it. Loading it also serves the existing custom resources. */
+  /**
+   * One cache replaces all of upstream's informers, and admission reads from it. Existing custom resources are served once it has loaded.
+   */
   cache: [
     'start-apiserver-admission-initializer',
     'generic-apiserver-start-informers',

@@ -9,7 +9,7 @@ export interface HealthCheck {
   isOk(): boolean | Promise<boolean>;
 }
 
-/** `/livez`, `/readyz`, the older `/healthz`, which ignores the shutdown, and their results as `/metrics/slis`. */
+/** Routes for `/livez`, `/readyz` and the older `/healthz`, which still succeeds during shutdown. `/metrics/slis` reports their results. */
 export function healthRoutes(checks: readonly HealthCheck[]): NonResourceRoute[] {
   const metrics = new HealthMetrics();
   const live = checks.filter((check) => check.isForReadiness !== true);

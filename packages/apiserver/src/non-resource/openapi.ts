@@ -95,7 +95,7 @@ interface State {
 
 interface Known {
   readonly etag: string;
-  /** The compressed document, if a client has asked for it. The plain one is many times larger, so it is written for each request. */
+  /** The compressed document, if a client has requested it. The uncompressed one is many times larger, so it is not cached. */
   readonly zipped: Buffer | undefined;
 }
 

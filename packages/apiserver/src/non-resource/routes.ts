@@ -39,7 +39,7 @@ function flowControlRoutes(limiter: FlowController): NonResourceRoute[] {
   ];
 }
 
-/** All paths without a resource, in the order in which they are tried. */
+/** Returns the routes for all non-resource paths, in the order in which they are tried. */
 export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
   const { flags, served, aggregator, metrics, tokens, clock, limiter, features } = deps;
   const address = () => `${deps.address}:${flags['secure-port']}`;

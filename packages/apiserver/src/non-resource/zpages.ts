@@ -17,7 +17,7 @@ const WITHOUT_STATUS = new Set(['/apis', '/api', '/openid', '/openapi', '/.well-
 export interface StatuszFacts {
   readonly now: () => number;
   readonly startedMs: number;
-  /** All paths that are served without a resource. */
+  /** All non-resource paths that the server handles. */
   readonly paths: readonly string[];
 }
 

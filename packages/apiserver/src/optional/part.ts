@@ -13,7 +13,7 @@ import type { Store } from '../store/store.ts';
  */
 export interface OptionalPart<F = object> {
   readonly flags?: FlagSpecs;
-  /** Returns the store that the server uses instead. */
+  /** Wraps the store, for example to add encryption. The server uses the returned store. */
   wrapStore?(store: Store, context: Context<F>): Promise<Store>;
   /** Adds an authenticator. */
   joinAuthenticator?(
@@ -22,7 +22,7 @@ export interface OptionalPart<F = object> {
   ): Promise<void>;
   /** A per-user check on writes that no flag can disable. */
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
-  /** The API group that is only served with this guard. */
+  /** An API group that is only served if this part's guard is installed. */
   readonly guardedGroup?: string;
   /** Whether the pod's kubelet may ask for a token with this audience, because the volume needs one. */
   needsToken?(volume: Volume, pod: Pod, audience: string, lookup: Lookup): Promise<boolean>;

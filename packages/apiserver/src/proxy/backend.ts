@@ -56,7 +56,7 @@ async function podBackend(
   return throughTls(scheme, (signal) => podDialer(deps)(pod, number, signal));
 }
 
-/** A random one of the Service's ready endpoints. A port is given by its name or its number. */
+/** Picks one of the Service's ready endpoints at random. The port may be given by name or by number. */
 async function serviceBackend(namespace: string, target: Target, deps: BackendDeps): Promise<Backend> {
   const { scheme, name, port } = target;
   const { lookup } = deps;

@@ -17,7 +17,10 @@ export async function dialAddress(host: string, port: number, signal: AbortSigna
   return socket;
 }
 
-/** Connects to the lab process that a member pod represents. No kubelet runs such a pod, but the process is on the API server's network. */
+/**
+ * Connects to the built-in component that this pod represents. No kubelet runs such a pod, but the API server can reach the component's
+ * process directly.
+ */
 export async function dialMember({ metadata, status }: DeepReadonly<Pod>, port: number, signal: AbortSignal) {
   const host = metadata.namespace === 'kube-system' ? status?.podIP : undefined;
   if (!host)

@@ -8,7 +8,10 @@ import { ClaimTakenError, type RelatedKeys } from './objects.ts';
  */
 export interface Allocator {
   handles(resource: ServedResource): boolean;
-  /** Changes `object` in place. `avoid` contains keys that were taken at an earlier attempt. Throws an ApiError if no value is left. */
+  /**
+   * Allocates values and writes them into `object`. `avoid` contains the keys that an earlier attempt found to be in use. Throws an
+   * ApiError if no value is left.
+   */
   allocate(object: KubeObject, old: KubeObject | undefined, avoid: ReadonlySet<string>): RelatedKeys;
   /** The reservations that a deletion releases. */
   release(object: KubeObject): RelatedKeys;

@@ -14,7 +14,7 @@ const ATTEMPTS_MAX = 5;
 export function applyOptions(call: Call, { objects }: Registry): ApplyOptions {
   return {
     ...trackingOf(call, objects.clock),
-    // An apply must name its manager explicitly, because the name has to be the same the next time.
+    // Server-side apply requires an explicit `fieldManager`, because later applies must use the same name.
     manager: call.query.get('fieldManager') ? fieldManagerOf(call) : '',
     force: queryBoolean(call.query.get('force')),
   };

@@ -79,7 +79,7 @@ export function withMetadata(object: KubeObject): KubeObject {
   return { kind, apiVersion, metadata: named, ...rest };
 }
 
-/** The name of the writer: from the query, or else the first word of the User-Agent. */
+/** Returns the field manager's name: the `fieldManager` query parameter, or else the User-Agent up to its first slash. */
 export function fieldManagerOf({ query, request }: Pick<Call, 'query' | 'request'>): string {
   const given = query.get('fieldManager') ?? '';
   return (

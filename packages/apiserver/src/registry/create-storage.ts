@@ -26,7 +26,9 @@ export interface Storage {
   readonly gated: GatedRules;
 }
 
-/** Writes to these API groups need the guard of an optional part, so a server without that part does not serve them. */
+/**
+ * Writes to these API groups need an authorization check that an optional part provides. A server without that part does not serve them.
+ */
 const GUARDED_GROUPS = ['resource.k8s.io'];
 
 /** Wraps the store in the layers that optional features add, such as encryption. */

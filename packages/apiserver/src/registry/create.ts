@@ -42,8 +42,8 @@ export async function createObject(call: Call, registry: Registry): Promise<Outc
 }
 
 /**
- * Takes a decoded object through all steps of a create: identity, defaults, admission, strategy, allocation, validation and storage.
- * If `owners` is `applied`, the object contains its managed fields. Otherwise all fields belong to the creator.
+ * Takes a decoded object through all steps of a create: identity, defaults, admission, strategy, allocation, validation and storage. If
+ * `owners` is `applied`, server-side apply has already set the managed fields. Otherwise the creator owns all fields.
  */
 export async function storeNew(
   call: Call,
@@ -76,8 +76,8 @@ export async function storeNew(
 }
 
 /**
- * A resourceVersion of 0, which kubeadm sends, counts as unset. Upstream rejects other values in its storage layer, so the Status has no
- * `reason` and a dry run succeeds.
+ * Rejects a new object that has a resourceVersion, except for 0, which kubeadm sends. Upstream does this check in its storage layer, so, as
+ * there, the Status has no `reason` and a dry run skips the check.
  */
 function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }, dryRun: boolean): void {
   if (!dryRun && Number(metadata.resourceVersion) > 0) {

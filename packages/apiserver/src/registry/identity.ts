@@ -44,7 +44,7 @@ export function refuseDeletionMarks(
   if (problems.length > 0) throw errors.invalid(resource, info.name, problems);
 }
 
-/** The message for creating an object with a uid, which means that the client was updating an object that has since been deleted. */
+/** The error message for an update that specifies a uid when the object no longer exists. */
 export function noSuchUid(uid: string): string {
   return `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
 }

@@ -5,7 +5,7 @@ import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { Objects } from './objects.ts';
 
 /**
- * Reads by the server itself, for admission, authorizers and allocators. They use the cache. Use `fresh` where stale data could wrongly
+ * Reads objects from the cache for the server's own use: admission, authorizers and allocators. Use `fresh` where stale data could wrongly
  * reject a request.
  */
 export class Lookup {
@@ -33,7 +33,7 @@ export class Lookup {
       .map((entry) => entry.object as T);
   }
 
-  /** Updates the cache from the store before it reports that an object is missing or unsuitable. */
+  /** Like `get`, but if the object is missing or fails `isGood`, waits for the cache to catch up with etcd and checks again. */
   async fresh<T extends KubeObject>(
     type: ResourceType<T>,
     key: string,

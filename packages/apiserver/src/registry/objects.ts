@@ -32,7 +32,7 @@ export interface RelatedKeys {
   /** Keys to create, which must not exist yet. */
   readonly claim: readonly { readonly key: string; readonly value: Uint8Array }[];
   readonly release: readonly string[];
-  /** Existing keys that change together with the object: the usage of a quota. */
+  /** Existing keys to update in the same transaction, such as a ResourceQuota with its new usage. */
   readonly amend?: readonly Amendment[] | undefined;
 }
 
@@ -94,7 +94,7 @@ export class Objects {
   readonly #store: Store;
   readonly #freshness: Freshness;
   readonly #caches = new Map<string, ResourceCache>();
-  /** Leases for the objects of a resource that expire. */
+  /** For each resource whose objects expire, a function that returns the etcd lease to attach to them. */
   readonly #leases = new Map<string, () => Promise<LeaseId>>();
 
   constructor(deps: ObjectsDeps, resources: readonly ServedResource[]) {
@@ -119,7 +119,7 @@ export class Objects {
     if (this.#caches.delete(storagePrefix)) this.cache.remove(`${storagePrefix}/`);
   }
 
-  /** Objects of this resource expire with the lease that is current when they are written. */
+  /** Makes the objects of this resource expire. Each write attaches the etcd lease that `lease` returns at that time. */
   setLease(resource: ServedResource, lease: () => Promise<LeaseId>): void {
     this.#leases.set(resource.storagePrefix, lease);
   }
@@ -201,7 +201,7 @@ export class Objects {
     return this.#written(resource, key, result.revision, value, 'ADDED');
   }
 
-  /** Throws ClaimTakenError if `create` or `update` would. For dry runs, which claim nothing. */
+  /** Throws ClaimTakenError if a key to be reserved already exists. Dry runs use this check, because they do not reserve the keys. */
   async checkClaims(relatedKeys: RelatedKeys | undefined): Promise<void> {
     for (const { key } of relatedKeys?.claim ?? []) {
       const { count } = await this.#store.range({ key, countOnly: true });

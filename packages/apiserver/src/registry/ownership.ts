@@ -1,4 +1,4 @@
-/** Handles the ownership of fields during a write, when `metadata.managedFields` are separate from the object. */
+/** Tracks field ownership during a write. While a write is processed, `metadata.managedFields` is kept separate from the object. */
 import type { KubeObject } from '@kubelab/api';
 import { type ApplyOptions, areSoundEntries, type ServedResource, trackUpdate } from '@kubelab/api/server';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
@@ -27,9 +27,9 @@ export function trackingOf(call: Call, clock: Clock): Omit<ApplyOptions, 'force'
 }
 
 /**
- * Returns the managed fields after an update from `current` to `object`, before admission and strategies, or undefined if they are
- * unchanged. `sent` is the client's own list. A valid list becomes the new base, which is how kubectl migrates to server-side apply. An
- * empty list resets the managed fields, and anything else is ignored.
+ * Computes the managed fields for an update from `current` to `object`, before admission and strategies run. Returns undefined if they are
+ * unchanged. `sent` is the `managedFields` list in the request. If it is valid, it replaces the stored list, which is how kubectl migrates
+ * to server-side apply. An empty list resets the managed fields, and anything else is ignored.
  */
 export function ownersAfterUpdate(
   resource: ServedResource,

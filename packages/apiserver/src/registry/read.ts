@@ -88,7 +88,7 @@ async function selectedViews(
   return matchesView === undefined ? entries : (await entriesAs(resource, entries)).filter(matchesView);
 }
 
-/** The entries that may match: one key, the pods of one node, or a namespace. */
+/** Returns the cache entries that may match the selection, narrowed down by key, by index (the pods of one node) or by namespace. */
 function candidates(call: Call, objects: Objects, selection: Selection): CacheEntry[] {
   const cache = objects.of(call.resource);
   if (selection.key !== undefined) return [cache.get(selection.key)].filter((entry) => entry !== undefined);

@@ -99,7 +99,7 @@ async function decide(
         });
   const attributes = attributesOf(call, 'UPDATE', object, old);
   await registry.admission.admit(attributes);
-  // A dropped field is not a change, so it must be gone before the generation is computed.
+  // Drop the fields of disabled feature gates first, so that they do not count as a change and increment the generation.
   registry.gated.dropDisabled(resource, object, old);
   prepareForUpdate(resource, object, copyJson(old), call.subresource?.name);
   if (call.subresource === undefined)

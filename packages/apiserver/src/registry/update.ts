@@ -45,7 +45,7 @@ export async function patchObject(call: Call, registry: Registry): Promise<Outco
   });
 }
 
-/** A few kinds can be created by PUT, which requires the permission to create. */
+/** Whether this PUT creates the object. Only a few kinds allow that, and it requires the `create` permission. */
 async function isCreation(call: Call, { objects }: Registry): Promise<boolean> {
   if (call.subresource !== undefined || !allowsCreateOnUpdate(call.resource)) return false;
   if (objects.of(call.resource).get(keyOfCall(call)) !== undefined) return false;

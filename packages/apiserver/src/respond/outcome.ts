@@ -112,7 +112,7 @@ function listBytes(head: object, entries: readonly CacheEntry[], projection: Pro
   return bodyOfParts(parts);
 }
 
-/** As in upstream, only custom resources include their kind in list items. kubelab's own components always get it. */
+/** Whether list items include their `kind`. As in upstream, only custom resources do, except in responses to kubelab's own components. */
 function hasTypedItems({ resource, omitsManagedFields }: Projection): boolean {
   return omitsManagedFields || resource.rules.isCustom === true;
 }

@@ -18,7 +18,7 @@ export const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf';
 /** Number of objects that are encoded at once. Other requests are served in between. */
 const LIST_PART_OBJECTS = 250;
 
-/** Converts a JSON response to protobuf, if its type has a message. */
+/** Converts a JSON response to protobuf, if a protobuf message is defined for its type. */
 export function asProtobuf(response: BodyResponse): BodyResponse {
   if (response.headers['content-type'] !== 'application/json') return response;
   const encoded = protobufOf(JSON.parse(Buffer.from(response.body).toString()) as object);

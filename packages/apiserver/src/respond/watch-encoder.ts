@@ -55,7 +55,7 @@ interface ChangeEncoder {
   object(event: Change): Uint8Array;
 }
 
-/** For plain JSON, the entries' own bytes are used. */
+/** Creates the encoder for change events. For plain JSON, it reuses the cached bytes of each object instead of serializing it again. */
 function changeEncoder(projection: Projection): ChangeEncoder {
   const { output, resource } = projection;
   if (output.format === 'json' && output.as === 'object') {
@@ -95,12 +95,13 @@ function metadataProjection({ output }: Projection): (event: Change) => object {
       : partialMetadata(event.entry.whole(), output.version);
 }
 
-/** Each event contains a table with one row; only the first one has the columns. */
+/** Converts each event to a Table with one row. Only the first Table includes the column definitions. */
 function tableProjection({ resource, query, output, nowMs }: Projection): (event: Change) => object {
   const includeObject = includeObjectOf(query);
   const apiVersion = `meta.k8s.io/${output.version}`;
   let hasColumns = false;
-  // A table has no annotations, so the row's object marks the end of the initial events, even if the client wants no objects.
+  // A Table has no annotations, so the annotation that marks the end of the initial events goes on the row's object. That object is sent
+  // even with `includeObject=None`.
   const bookmarkRow = (event: Bookmark, width: number) => {
     const type =
       includeObject === 'Object'

@@ -21,7 +21,7 @@ export interface ServiceEndpoint {
   readonly pod?: DeepReadonly<Pod> | undefined;
 }
 
-/** If there is a route to the endpoint, it answers within this time. After that, the connection through the node is tried too. */
+/** How long to wait for a direct connection to the endpoint before also trying to connect through its node. */
 const DIRECT_HEAD_START_MS = 100;
 
 /** Throws an Error that names what is missing: the Service, its port, or a ready endpoint. */

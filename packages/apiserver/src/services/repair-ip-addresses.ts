@@ -59,7 +59,7 @@ export class IpAddressRepair {
     }
   }
 
-  /** Returns false if some addresses have no Service but are too new to be deleted. */
+  /** Runs one repair pass. Returns false if some IPAddresses have no Service but are too new to be deleted. */
   async #pass(): Promise<boolean> {
     const { clock, random } = this.#objects;
     const resource = served(IPAddress);

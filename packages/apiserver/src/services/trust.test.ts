@@ -18,7 +18,7 @@ suite('certificate verification for webhooks and aggregated servers', () => {
   const issue = (commonName: string, dnsNames: string[] = []) =>
     issueCertificate(ca, { commonName, dnsNames, usages: ['server'] }, Date.now());
 
-  /** Returns `trusted`, or the error, of a connection to a server with this certificate. */
+  /** Connects to a server that presents this certificate, and returns the string `trusted` or the error. */
   async function verdict(pair: KeyPair, trusted: string, nowMs = Date.now()): Promise<string> {
     const server = createServer(pair).listen(0, '127.0.0.1');
     server.on('tlsClientError', () => undefined);

@@ -73,7 +73,7 @@ function sameSubjectFailure(
   return undefined;
 }
 
-/** Returns Go's error for a certificate that names another host. */
+/** Returns an error with Go's wording if the certificate is not valid for `host`. */
 function identityError(host: string, cert: PeerCertificate | undefined): Error | undefined {
   const names = cert?.subjectaltname?.split(', ') ?? [];
   const isNamed = cert !== undefined && checkServerIdentity(host, cert) === undefined;

@@ -3,7 +3,10 @@ import type { LeaseId, Store } from './store.ts';
 
 const REUSE_MS = 60_000;
 
-/** Leases for objects that expire. Objects written within the same minute share one lease, whose TTL is extended by a minute. */
+/**
+ * Provides etcd leases for objects that expire. Objects written within the same minute share one lease, so its TTL is one minute longer
+ * than `ttlMs`.
+ */
 export function sharedLease(store: Store, clock: Clock, ttlMs: number): () => Promise<LeaseId> {
   let current: { readonly lease: Promise<LeaseId>; readonly untilMs: number } | undefined;
   return () => {
@@ -12,7 +15,7 @@ export function sharedLease(store: Store, clock: Clock, ttlMs: number): () => Pr
     const seconds = Math.ceil((ttlMs + REUSE_MS) / 1000);
     const lease = store.leaseGrant(seconds);
     current = { lease, untilMs: nowMs + REUSE_MS };
-    // If the lease is not granted, the next event requests a new one.
+    // If the grant fails, forget this lease, so that the next write requests a new one.
     lease.catch(() => {
       if (current?.lease === lease) current = undefined;
     });

@@ -1,4 +1,4 @@
-/** The functions of the store that the API server needs: etcd's model with string keys. Revisions are safe integers. */
+/** The storage interface that the API server uses. It follows etcd's data model, with string keys. Revisions are safe integers. */
 export interface Store {
   range(request: RangeRequest): Promise<RangeResult>;
   txn(request: TxnRequest): Promise<TxnResult>;
@@ -41,7 +41,10 @@ export interface RangeResult {
   readonly count: number;
 }
 
-/** If all comparisons hold, `success` is executed, otherwise `failure`, in a single revision. */
+/**
+ * An etcd transaction. If all comparisons hold, the `success` operations are applied in one revision. Otherwise the `failure` keys are
+ * read.
+ */
 export interface TxnRequest {
   readonly compare: readonly Compare[];
   readonly success: readonly StoreOp[];

@@ -9,7 +9,7 @@ export interface ScaleView {
 
 /**
  * Scaling writes the parent object, but webhooks and policies see the original request: a Scale written to the `scale` subresource. As in
- * upstream, rules for the parent object do not match.
+ * upstream, admission rules for the parent resource do not match this request.
  */
 export class ScaleAdmission extends Admission {
   readonly #inner: Admission;

@@ -97,7 +97,7 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
 
 const KIND = { group: 'authentication.k8s.io', kind: 'TokenRequest' };
 
-/** If the body has identity fields, they must match the service account in the path. */
+/** If the request body sets a name or namespace, it must match the service account in the path. */
 function checkIdentity({ info }: Call, metadata: Partial<ObjectMeta> | undefined): void {
   for (const field of ['name', 'namespace'] as const) {
     const value = metadata?.[field];

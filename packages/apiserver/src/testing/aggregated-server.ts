@@ -58,7 +58,7 @@ const server = createServer(
   (request, response) => void answer(request, response),
 );
 server.listen(0, '127.0.0.1', () => process.stdout.write(`${(server.address() as AddressInfo).port}\n`));
-// An upgraded connection sends the name of the user, and then returns what it receives.
+// After an upgrade, the server sends the user's name and then echoes everything that it receives.
 server.on('upgrade', (request: IncomingMessage, socket: Duplex) => {
   socket.write('HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: echo\r\n\r\n');
   socket.write(`${String(request.headers['x-remote-user'])}:`);

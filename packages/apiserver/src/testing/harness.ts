@@ -27,7 +27,7 @@ const { privateKey, publicKey } = generateKeyPairSync('ec', {
 /** The issuer and keys with which tests can sign and verify tokens like the server. */
 export const TEST_CONFIG = { issuer: 'https://issuer.test', signingKey: privateKey, publicKeys: [publicKey] };
 
-/** Flags by name, as a `--config` file has them. */
+/** Flag values keyed by flag name, as in a `--config` file. */
 export type TestFlags = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 const TEST_FLAGS: TestFlags = {
@@ -59,7 +59,7 @@ export interface Answer {
 }
 
 export interface Asked {
-  /** A user with a certificate: a name, or a name and groups. Default: the administrator. `null`: no user. */
+  /** The user in the client certificate: a name, or a name and groups. The default is the administrator, and `null` means no user. */
   readonly as?: string | { readonly name: string; readonly groups: readonly string[] } | null;
   readonly token?: string;
   readonly body?: unknown;
@@ -111,7 +111,7 @@ export class Harness {
     await this.server.stop();
   }
 
-  /** `GET /api/v1/pods?limit=1` */
+  /** Sends a request such as `GET /api/v1/pods?limit=1`, and reads the response. */
   async ask(line: string, asked: Asked = {}): Promise<Answer> {
     return readAnswer(await this.raw(line, asked));
   }

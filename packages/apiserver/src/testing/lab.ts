@@ -221,7 +221,7 @@ async function kubectl(
 /** A folder with several versions of kubectl. */
 const KUBECTL_DIR = '/usr/lib/google-cloud-sdk/bin';
 
-/** The wanted versions that are installed. */
+/** Returns the kubectl versions in `wanted` that are installed. */
 export async function kubectlVersions(wanted: readonly string[]): Promise<string[]> {
   const folder = process.env['KUBECTL_DIR'] ?? KUBECTL_DIR;
   const names: readonly string[] = await readdir(folder).catch(() => []);

@@ -17,7 +17,10 @@ export interface Review {
   };
 }
 
-/** The `response` of the review, or the whole body as a text, or a function that writes the response. */
+/**
+ * What the webhook responds with: the `response` field of the AdmissionReview, the whole body as a string, or a function that writes the
+ * HTTP response.
+ */
 export type Respond = (
   review: Review,
   path: string,

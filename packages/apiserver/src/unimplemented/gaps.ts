@@ -6,7 +6,7 @@ import type { KubeObject } from '@kubelab/api';
 import type { Feature } from '@kubelab/component-base/feature-gates';
 
 export interface Gap {
-  /** The definitions in the API description that have the fields. */
+  /** The names of the OpenAPI definitions that contain these fields. */
   readonly types: readonly string[];
   readonly fields: readonly string[];
   /** Set if only some values of the field are unimplemented. The condition must not match the field's default value. */
@@ -15,7 +15,7 @@ export interface Gap {
   readonly instead: string;
   /** The reason of the Event or pod status that also reports the unimplemented field to the user. */
   readonly event?: string;
-  /** The API server cannot tell whether the field will work, because that depends on the node or provisioner, so it does not warn. */
+  /** If set, the API server does not warn, because whether the field works depends on the node or the provisioner. */
   readonly isEventOnly?: true;
   /** The field works if this feature gate is enabled. */
   readonly needsGate?: Feature;
@@ -28,7 +28,7 @@ export interface Condition {
   matches(value: unknown, parent: Readonly<Record<string, unknown>>): boolean;
 }
 
-/** The condition under which a gap applies, with a leading space. Empty if it always applies. */
+/** Describes when the field is unimplemented, as text with a leading space. Empty if it is always unimplemented. */
 export function conditionText({ when, needsGate }: Gap): string {
   if (needsGate !== undefined) return ` without the ${needsGate} feature gate`;
   return when === undefined ? '' : ` ${when.text}`;

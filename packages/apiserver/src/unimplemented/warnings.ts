@@ -21,7 +21,9 @@ export class GapWarnings {
   readonly #gaps: readonly Gap[];
   /** Keyed by definition name. */
   readonly #plans = new Map<string, Plan>();
-  /** Maps the definition of each version of a kind to the plan for its stored version. */
+  /**
+   * The fields to check for each kind, keyed by the definition name of any of its versions. The fields are those of the storage version.
+   */
   readonly #kinds = new Map<string, Plan>();
 
   constructor(features: FeatureGates) {

@@ -51,7 +51,10 @@ function conversionOf(resource: ServedResource, stored: ServedResource): Convers
   return resource.rules.conversions?.[resource.apiVersion] ?? sameShape(resource, stored);
 }
 
-/** The most preferred version, whether or not it is served, because the storage version must not depend on a flag. */
+/**
+ * Returns the storage version of a resource. That is its highest-priority version even if it is not served, because the storage version
+ * must not depend on a flag.
+ */
 export function storedVersionOf(resource: ServedResource): ServedResource {
   const other = STORED_AS[nameOf(resource)];
   const versions = everyResource
@@ -85,7 +88,7 @@ function versionConversion(conversion: Conversion, storedApiVersion: string): Ve
 /** The kind's rules for this version. Rules that inspect objects are applied after converting to the stored version. */
 function rulesThrough({ rules }: ServedResource, stored: ServedResource, conversion: Conversion): KindRules {
   const toStored = (object: KubeObject): KubeObject => conversion.toStored(structuredClone(object));
-  /** Applies a change to the stored version, and converts the result back to this one. */
+  /** Converts the object to the storage version, applies `change`, and converts the result back in place. */
   const through = (object: KubeObject, change: (object: KubeObject) => void): void => {
     const other = toStored(object);
     change(other);

@@ -18,7 +18,7 @@ export class Bindings {
     return param(`_var${Bindings.#fresh}`);
   }
 
-  /** The type with all known parameters replaced. Unknown ones stay, or become dyn. */
+  /** Substitutes the bound type parameters in a type. Unbound ones are kept, or become `dyn` if `unknownIsDyn` is set. */
   resolve(type: CelType, unknownIsDyn = false): CelType {
     if (type.kind === 'param') {
       const bound = this.#bound.get(type.name);
@@ -49,7 +49,7 @@ export class Bindings {
     );
   }
 
-  /** Returns undefined if the parameter cannot be bound to the type, but the reverse may be possible. */
+  /** Binds a type parameter to a type. Returns undefined if that is not possible but binding in the opposite direction may be. */
   #bind(type: CelType, parameter: CelType): boolean | undefined {
     if (isSameType(type, parameter)) return true;
     const bound = this.#bound.get(parameter.name);

@@ -12,7 +12,7 @@ import { uriError } from './url.ts';
 
 type Check = (text: string) => readonly string[];
 
-/** The prefix of a name may end with a dash, because more characters follow. */
+/** Adapts a name check for name prefixes. A prefix may end with a dash, because more characters will be appended. */
 const forPrefix =
   (check: Check): Check =>
   (text) =>

@@ -87,7 +87,7 @@ function parseCidr(text: string): Cidr {
   return cidr;
 }
 
-/** The kind of address in the terms of ipaddr.js, which knows the ranges of both families. */
+/** Classifies an IPv4 or IPv6 address with ipaddr.js, for example as `loopback` or `multicast`. */
 const rangeOf = (address: Address): string => ipaddr.fromByteArray([...address.bytes]).range();
 
 const isLinkLocalMulticast = ({ bytes, isV4 }: Address): boolean =>

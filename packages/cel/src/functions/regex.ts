@@ -8,7 +8,7 @@ import { declareMember, type Overload } from './declare.ts';
 const PATTERNS_MAX = 1000;
 const patterns = new Map<string, RE2JS>();
 
-/** Uses RE2 as Go does, so the time for any pattern is proportional to the text. Throws for an invalid pattern. */
+/** Compiles a pattern with RE2, as Go does, so matching takes time linear in the length of the text. Throws for an invalid pattern. */
 export function compilePattern(pattern: string): RE2JS {
   const known = patterns.get(pattern);
   if (known !== undefined) return known;

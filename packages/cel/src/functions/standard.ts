@@ -268,7 +268,7 @@ export const STANDARD: readonly Overload[] = [
     (condition: boolean, yes: CelValue, no: CelValue) => (condition ? yes : no),
     'conditional',
   ),
-  // The map is the accumulator of a comprehension, and nothing else refers to it before that ends.
+  // The map can be changed in place, because it is a comprehension's accumulator and nothing else refers to it yet.
   declare('cel.@mapInsert(map(A, B), A, B) map(A, B)', insert),
   declare('cel.@mapInsert(map(A, B), map(A, B)) map(A, B)', insertAll),
   ...comparison,

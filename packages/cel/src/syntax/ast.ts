@@ -64,11 +64,11 @@ export interface StructNode extends Node {
   readonly fields: readonly (Item & { readonly position: number; readonly name: string })[];
 }
 
-/** The expansion of all macros over lists and maps. */
+/** A loop over a list or map. All macros that iterate are expanded to this node. */
 export interface ComprehensionNode extends Node {
   readonly kind: 'comprehension';
   readonly range: Expression;
-  /** With two variables they are index and item, or key and value. */
+  /** The loop variables. If there are two, they are the index and the item of a list, or the key and the value of a map. */
   readonly variables: readonly string[];
   readonly accumulator: string;
   readonly start: Expression;

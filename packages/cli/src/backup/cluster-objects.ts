@@ -5,7 +5,7 @@ import { isMarked, type Manifest } from './manifest.ts';
  * derive from the users' objects. Pure.
  */
 
-/** Resources that only describe this cluster, as `resource.group`. */
+/** Resources that hold this cluster's runtime state and are not exported, as `resource.group`. */
 const FACTS: ReadonlySet<string> = new Set([
   'componentstatuses',
   'events',
@@ -64,7 +64,10 @@ export function isUsersResource({ resource, group }: { resource: string; group: 
 
 const BUILT_IN_GROUPS = /^(v1$|(discovery|networking|gateway\.networking|scheduling|storage)\.k8s\.io\/)/;
 
-/** The kind, for the groups that have rules here. A custom resource can have the same kind name as a built-in one. */
+/**
+ * Returns the object's kind if it is in one of `BUILT_IN_GROUPS`. The group matters, because a custom resource can have the same kind name
+ * as a built-in one.
+ */
 export function builtInKind({ apiVersion, kind }: Manifest): string | undefined {
   return BUILT_IN_GROUPS.test(apiVersion) ? kind : undefined;
 }

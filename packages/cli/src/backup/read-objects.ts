@@ -67,7 +67,7 @@ async function listInAnyVersion(client: Reader, versions: readonly ServedType[])
   throw new Error(problems.join('; '));
 }
 
-/** An established CustomResourceDefinition keeps its objects even if none of its versions is served. */
+/** Reports each established CRD that serves no version. It may still have stored objects, but they cannot be read. */
 function unreadDefinitions(objects: readonly Manifest[], read: ReadonlySet<string>): string[] {
   return objects
     .filter(

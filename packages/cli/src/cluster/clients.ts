@@ -6,7 +6,7 @@ import { storeAccess } from '@kubelab/lab/folder';
 import { type OutsideStore, requireCapability } from '@kubelab/lab/plan';
 import type { EtcdClient } from '@kubelab/rpc/client';
 
-/** The path of the administrator's kubeconfig. The folder of a node that has joined another lab has none. */
+/** Returns the path of the administrator's kubeconfig. Throws for a node that has joined another lab, because it has no such file. */
 export function adminKubeconfig({ folder, plan }: DriverLab): string {
   requireCapability(plan, 'hasControlPlane');
   return folder.kubeconfig;

@@ -50,7 +50,7 @@ export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {
   const kubeconfig = describeLab(lab.plan).hasSystemd ? KUBELET_KUBECONFIG : `${config}/kubelet.conf`;
   const words = ['sh', '-c', TELL, 'sh', kubeconfig];
   await setStopping(lab, node, true);
-  // A signal to a shared process would affect all of its nodes.
+  // If several nodes share a process, a signal would shut down all of them, so ask the supervisor to stop only this node.
   if (node.process !== undefined)
     await askSupervisor(lab.folder.socket, { op: 'power-off', member: node.name });
   else await tryRun(await lab.driver.shellCommand(lab, node, words));

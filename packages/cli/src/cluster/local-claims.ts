@@ -12,7 +12,7 @@ import type { DriverLab } from '@kubelab/lab';
 import { adminClient } from './clients.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
-/** The suffix of the lab's own provisioners. */
+/** The name suffix of kubelab's built-in storage provisioners. */
 const LAB_PROVISIONERS = '.storage.kubelab.dev';
 
 /** The volumes whose data is on this node and nowhere else, whether or not they still have a claim. */
@@ -88,7 +88,7 @@ export function claimNameOf({ metadata, spec, status }: PersistentVolume): strin
 
 /** Deletes the volumes' claims. They stay in Terminating while a pod uses them, and a StatefulSet then recreates them. */
 export async function deleteClaims(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
-  // The claimRef of a released volume may by now match a different claim.
+  // A Released volume is skipped, because its claimRef may by now name a different claim.
   for (const { spec } of volumes.filter(({ status }) => status?.phase === 'Bound')) {
     const { namespace, name = '' } = spec?.claimRef ?? {};
     await client.delete(PersistentVolumeClaim, { namespace, name }).catch(ignoring('NotFound'));

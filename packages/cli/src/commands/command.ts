@@ -21,13 +21,16 @@ export interface Syntax {
   readonly flags: CommandFlags;
   readonly wordsMax: number;
   readonly suggest: Suggestions;
-  /** For a command with subcommands: the syntax after these words. `flags` then holds the flags of all subcommands. */
+  /**
+   * For a command with subcommands, returns the syntax that applies after `words`. In that case, `flags` holds the flags of all
+   * subcommands.
+   */
   after?(words: readonly string[]): Syntax;
 }
 
 export type CommandTable = Readonly<Record<string, { readonly summary: string; load(): Promise<Command> }>>;
 
-/** `suggest` is what the shell offers as the flag's value. The default for a string is file names. */
+/** A command's flags. `suggest` provides shell completions for a flag's value. String flags complete file names by default. */
 export type CommandFlags = Readonly<Record<string, FlagSpec & { readonly suggest?: Suggestions }>>;
 
 export interface CommandSpec<S extends CommandFlags> {

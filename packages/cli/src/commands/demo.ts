@@ -77,7 +77,7 @@ async function awaitApi(client: KubeClient, lab: OpenLab, waitMs: number): Promi
   await until('the API is not responding', waitMs, () => demoState(client).then(() => undefined));
 }
 
-/** Polls until `check` returns undefined. Its text says what is still missing. */
+/** Polls until `check` returns undefined. Until then, `check` returns a description of what is still missing. */
 async function until(
   failure: string,
   waitMs: number,

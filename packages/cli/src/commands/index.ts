@@ -1,7 +1,7 @@
 import { COMPONENTS } from '@kubelab/lab/self';
 import type { Command, CommandTable } from './command.ts';
 
-/** The commands that a module exports, with their summaries. The module is only loaded when one of them is run. */
+/** Builds the command table entries for the commands that a module exports. The module is only loaded when one of them is run. */
 function from<Name extends string>(
   load: () => Promise<NoInfer<Record<Name, Command>>>,
   summaries: Record<Name, string>,

@@ -20,7 +20,7 @@ import type { Command } from './command.ts';
 /** The kind release that this command was compared with. Some callers choose their flags based on this version. */
 const KIND_VERSION = '0.31.0';
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
-/** kind prints its Go version as the third word. */
+/** The output of `kind version`. The third word names kubelab, where the real kind prints its Go version. */
 const VERSION_LINE = `kind v${KIND_VERSION} kubelab${KUBELAB_VERSION} ${process.platform}/${ARCHITECTURE}`;
 
 interface Input extends Call {

@@ -144,7 +144,7 @@ async function chooseEndpoint(
   return chosen;
 }
 
-/** The addresses that accept a connection. For example, this machine has no route to the addresses of Docker Desktop's containers. */
+/** Returns the addresses that accept a connection. Some may not: for example, the host has no route to Docker Desktop's containers. */
 async function reachableOf(ways: readonly ServiceAddress[]): Promise<ServiceAddress[]> {
   const answers = await Promise.all(ways.map(accepts));
   return ways.filter((_, i) => answers[i]);

@@ -75,8 +75,8 @@ interface RemoveFlags {
 }
 
 /**
- * Drains the node and, with --delete-data, deletes the claims whose data is only there. Returns their volumes. Nothing is deleted unless
- * the drain succeeds.
+ * Drains the node. With --delete-data, also deletes the claims whose data exists only on this node, and returns their volumes. Nothing is
+ * deleted unless the drain succeeds.
  */
 export async function vacate(
   client: KubeClient,

@@ -84,7 +84,7 @@ async function subjectOf(lab: DriverLab, words: ObjectWords, namespace: string):
   return { ...subject, metadata: object?.metadata };
 }
 
-/** The trace of the write at `revision`, or else of the subject's last change. Throws an explanation if there is none. */
+/** Finds the trace of the write at `revision`, or else of the object's last change. Throws an error that explains why if there is none. */
 async function findTrace(
   lab: DriverLab,
   subject: TraceSubject,

@@ -21,7 +21,7 @@ const POLL_MS = 40;
 const GIVE_UP_MS = 5 * 60_000;
 /** After this long without a new stage, the command checks whether something prevents the next one. */
 const STILL_MS = 4000;
-/** Without etcd, API requests hang, and the stopwatch must not wait for them. */
+/** A short timeout for API requests, because they hang while etcd is down and would delay the timing of the stages. */
 const ANSWER_MS = 1000;
 
 /** Causes a fault in a member and prints the cluster's reaction stage by stage, as the dashboard's stopwatch does. */

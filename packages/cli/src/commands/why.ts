@@ -116,7 +116,10 @@ async function subjectOf(
   });
 }
 
-/** On a node with systemd, the state of the units explains more than the API, which also takes a while to notice a stopped kubelet. */
+/**
+ * Improves the diagnosis of a node with the state of its systemd units. They give more detail than the API, and show a stopped kubelet
+ * sooner.
+ */
 async function withUnits(
   diagnosis: Diagnosis,
   { group, kind, name }: Subject,

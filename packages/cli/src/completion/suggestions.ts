@@ -1,4 +1,4 @@
-/** What a command can declare as the shell's suggestions for an argument or a flag's value. */
+/** The shell completions that a command can declare for an argument or a flag's value. */
 import { LabFolder, labNames, openCompose } from '@kubelab/lab';
 import type { Timings } from '@kubelab/lab/plan';
 

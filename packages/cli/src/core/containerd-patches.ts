@@ -74,7 +74,7 @@ function readSettings(fields: Fields, parseYaml: ParseYaml): TomlSetting[] {
   ].flat();
 }
 
-/** An operation without a value, such as `remove`, is reported like a setting that has no equivalent. */
+/** Converts a JSON patch operation to settings. An operation without a value, such as `remove`, is reported as an unsupported setting. */
 function ofOperation(operation: unknown): TomlSetting[] {
   if (!isTree(operation) || typeof operation['path'] !== 'string') throw new Error('expected a JSON patch');
   const keys = operation['path'].split('/').slice(1);

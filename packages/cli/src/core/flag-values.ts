@@ -1,4 +1,4 @@
-/** Checks the values of flags, with one wording for all of them. Pure. */
+/** Validates flag values, with consistent error messages for all flags. Pure. */
 import { UsageError } from '@kubelab/component-base';
 
 export function invalidValue(flag: string, value: string | number, hint: string): UsageError {

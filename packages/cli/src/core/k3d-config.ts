@@ -32,7 +32,7 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
     ...Array.from({ length: servers }, (_, index) => ({ role: 'server' as const, index })),
     ...Array.from({ length: agents }, (_, index) => ({ role: 'agent' as const, index })),
   ];
-  /** Entries with filters that select their nodes. Without a filter they apply to all nodes. */
+  /** Reads a list whose entries select nodes with k3d's node filters. An entry without a filter applies to all nodes. */
   const filtered = <T>(
     from: Fields | undefined,
     list: string,

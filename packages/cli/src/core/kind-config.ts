@@ -101,7 +101,7 @@ export function readKindConfig(
   };
 }
 
-/** Only a cluster created by `kubelab kind` can skip an add-on. */
+/** The message for an add-on that cannot be skipped. Only clusters created by `kubelab kind` can skip add-ons. */
 export function cannotSkip(phase: string): string {
   return `${phase} cannot be turned off`;
 }

@@ -31,7 +31,10 @@ export interface KindReader {
 /** kubeadm uses these files if they exist, instead of generating them. */
 const AUTHORITIES = ['ca.crt', 'sa.key', 'front-proxy-ca.crt'].map((name) => `${KUBEADM_PKI}/${name}`);
 
-/** Paths on kind's nodes that configuration files mount to persist or supply their contents. kubelab's nodes do not use them. */
+/**
+ * Paths that kind configurations mount into nodes, to persist or supply their contents. kubelab's nodes do not use these paths, for the
+ * reasons given.
+ */
 const UNUSED_PATHS: Readonly<Record<string, string>> = {
   '/var/local-path-provisioner': 'persistent volumes are stored elsewhere',
   '/var/lib/containerd': 'images are stored elsewhere',
@@ -100,8 +103,8 @@ function readKindPort(value: unknown, path: string, { tell, loopbackPorts }: Kin
 }
 
 /**
- * Finds a mapping of the API server's port that can become the lab's published API, which has only one port and address. That needs a
- * mapping that agrees with `networking`.
+ * Finds a port mapping for the API server's port that the lab can use to publish its API. A lab publishes the API on only one port and
+ * address, so the mapping must not conflict with the `networking` settings.
  */
 export function apiMapping(
   nodes: readonly KindNode[],

@@ -9,8 +9,8 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 const GATES = featureGatesFlag['feature-gates'];
 
 /**
- * `up` itself warns about lab-wide feature gates that have no effect. Set `isOfComponent` to get these warnings for the gates of one
- * component.
+ * Returns the feature gates that can be set, and reports the others. With `isOfComponent`, it also warns about gates that have no effect.
+ * For lab-wide gates, `up` prints that warning itself.
  */
 export function usableGates(
   gates: readonly string[],

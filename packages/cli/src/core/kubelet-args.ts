@@ -14,7 +14,7 @@ const OWN: ReadonlySet<string> = new Set(
   ].flat(),
 );
 
-/** The error that a component with these flags would report for the arguments, if any. Only names and types are checked. */
+/** Parses `argv` against a component's flag definitions, and returns the usage error, if any. Only names and types are checked. */
 export function flagProblem(specs: FlagSpecs, argv: readonly string[]): UsageError | undefined {
   const optional = Object.entries(specs).map(
     ([name, { type, description }]) => [name, { type, description }] as const,

@@ -4,7 +4,10 @@ import { UsageError } from '@kubelab/component-base';
 const VALUE_FOLLOWS = /^(-[no]|--(name|namespace|output))$/;
 const VALUE_ATTACHED = /^(-[no].|--(name|namespace|output)=)/;
 
-/** The position of the command, after any flags for the lab, the namespace and the output. Other flags are only known to their command. */
+/**
+ * Returns the index of the command in `argv`. Only the flags for the lab, the namespace and the output may come before it, because all
+ * other flags are specific to a command.
+ */
 export function commandIndex(argv: readonly string[]): number {
   let at = 0;
   for (let word = argv[0]; word?.startsWith('-') === true; word = argv[at]) {

@@ -11,14 +11,14 @@ export const UNITS_SCRIPT = `for unit in kubelet containerd; do
 done`;
 
 export interface UnitProblem extends Explanation {
-  /** False if the unit is running. In that case the cause can only be found in its log. */
+  /** False if the unit is running, in which case only its log can explain the problem. */
   readonly isDown: boolean;
   readonly isCrashing: boolean;
   readonly unit: string;
   readonly restarts: number;
 }
 
-/** The errors of kubelab's components, of containerd, and of systemd when it cannot run a program. */
+/** Matches the error lines of kubelab's components, of containerd, and of systemd when it cannot run a program. */
 const ERROR =
   /^(\w*Error|containerd): |"level":"(warn|error)"|level=fatal|Failed at step|: No such file|bad unit/;
 

@@ -2,13 +2,14 @@
 import { UsageError } from '@kubelab/component-base';
 import type { Engine, Feature, Gap, LabRequest, Obstacle } from '@kubelab/lab/plan';
 
-/** Whether the engine's containers have the same kernel and privileges as nodes in namespaces would. */
+/** Whether the engine's containers run on the same kernel, and with the same privileges, as nodes of the netns driver would. */
 export function sharesKernel(engine: Engine): boolean {
   return engine.state === 'running' && engine.isHere && engine.mode === 'rootful';
 }
 
 /**
- * The reason to prefer nodes in namespaces even though Docker is running. Such nodes do not depend on Docker's cgroups and packet rules.
+ * Returns a reason to prefer the netns driver even though Docker is running, if there is one. Its nodes do not depend on Docker's cgroups
+ * and firewall rules.
  */
 export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
   // These gaps do not affect the Docker driver: kubelab's image includes nft, and Docker's volumes are not in the labs' folder.

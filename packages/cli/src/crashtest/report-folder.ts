@@ -27,8 +27,8 @@ async function newFolder(parent: string, prefix: string): Promise<string> {
 }
 
 /**
- * Moves an earlier report with findings into a subfolder, which it returns. For a replay the findings stay where they are, because the user
- * is working through them.
+ * If the folder holds an earlier report with findings, moves it into a subfolder and returns that subfolder. For a replay, the findings
+ * stay in place, because the user is working through them.
  */
 export async function keepEarlierReport(folder: string, isReplay: boolean): Promise<string | undefined> {
   const names = await readdir(folder);

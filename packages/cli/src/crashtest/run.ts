@@ -1,4 +1,4 @@
-/** A whole crash test: the search on light labs, and the confirmation on real Kubernetes. */
+/** Runs a whole crash test: searches for bugs on light labs, and then confirms the findings on upstream Kubernetes. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, realClock } from '@kubelab/component-base';
@@ -98,7 +98,7 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     }
   }
 
-  /** Each job learns from its own undisturbed runs, because certificates and UIDs differ between labs. */
+  /** Opens a session for each job. Each job does its own baseline runs, because certificates and UIDs differ between labs. */
   async function openSessions(stack: DisposableStack, isUpstream: boolean, count: number) {
     const light = count === 1 ? 'a light lab' : `${count} light labs`;
     warn(`Starting ${isUpstream ? 'real Kubernetes, which is recreated for each run' : light}`);

@@ -82,7 +82,9 @@ export class ScratchLab implements AsyncDisposable {
   }
 }
 
-/** Stops between two steps, so that nothing is still being created when the lab is removed. */
+/**
+ * Wraps the reporter so that `signal` only aborts the startup between steps. Nothing is then still being created when the lab is removed.
+ */
 function stoppingAt(signal: AbortSignal, report: Reporter): Reporter {
   return {
     ...report,

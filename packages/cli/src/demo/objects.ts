@@ -46,7 +46,7 @@ export async function demoState(client: KubeClient): Promise<'absent' | 'present
   return items[0].metadata.deletionTimestamp === undefined ? 'present' : 'terminating';
 }
 
-/** Continues deleting the demo, and describes what is left. Returns undefined once it is gone. */
+/** Deletes the demo, and must be called repeatedly. Returns a description of what is left, or undefined once the demo is gone. */
 export async function removeDemo(client: KubeClient): Promise<string | undefined> {
   const state = await demoState(client);
   if (state === 'absent') return undefined;

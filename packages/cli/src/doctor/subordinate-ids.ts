@@ -25,7 +25,7 @@ async function rangesOf(file: string, command: readonly string[], owners: readon
   return { ...ofFile, count: Math.max(ofFile.count, sum(counts)) };
 }
 
-/** Counts the ids of these owners in /etc/subuid or /etc/subgid, and finds the first id above everybody's ranges. Pure. */
+/** Counts the IDs that /etc/subuid or /etc/subgid assigns to `owners`, and finds the first ID above all assigned ranges. Pure. */
 export function readRanges(text: string, owners: readonly string[]): { count: number; firstFree: number } {
   const ranges = [...text.matchAll(/^([^#:\n]+):(\d+):(\d+)\s*$/gm)].map(([, owner = '', first, count]) => ({
     count: owners.includes(owner) ? Number(count) : 0,

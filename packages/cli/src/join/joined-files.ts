@@ -5,7 +5,7 @@ import type { KubeClient } from '@kubelab/client';
 import { NODE_ACCOUNTS } from '@kubelab/lab/plan';
 import { kubeconfigText } from '@kubelab/pki/kubeconfig';
 
-/** The tokens are valid as long as the certificates of the lab's own nodes. */
+/** The tokens have the same lifetime as the certificates of the lab's own nodes. */
 const TOKEN_SECONDS = 365 * 86_400;
 
 export interface JoinedFiles {

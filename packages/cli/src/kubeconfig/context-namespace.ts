@@ -8,8 +8,8 @@ interface Kubeconfig {
 }
 
 /**
- * The namespace that kubectl uses for the lab: that of the user's current context if it points to the lab, as it does after
- * `up --merge-kubeconfig`, and otherwise that of the lab's own kubeconfig.
+ * Returns the namespace that kubectl uses for the lab. It comes from the user's current context if that context points to the lab, as it
+ * does after `up --merge-kubeconfig`. Otherwise it comes from the lab's own kubeconfig.
  */
 export async function contextNamespace(
   labKubeconfig: string,

@@ -23,7 +23,7 @@ interface Entry {
 }
 export type Kubeconfig = { readonly [CURRENT]?: string } & { readonly [list in ListName]?: readonly Entry[] };
 
-/** Adds the only cluster and user of `own` under this name, with a context that becomes the current one. */
+/** Copies the cluster and the user from the lab's kubeconfig (`own`) under this name, adds a context for them, and makes it current. */
 export function addContext(
   text: string,
   file: string,

@@ -84,7 +84,10 @@ export async function changeKubeconfig(
   await rewrite(path, change, keepsOriginal);
 }
 
-/** The original is only backed up while it contains no lab's key, because the backup would keep that key after the lab is deleted. */
+/**
+ * Applies `change` to the file. The original is only backed up if it contains no lab's private key, because the backup would keep that key
+ * after the lab is deleted.
+ */
 async function rewrite(
   path: string,
   change: (text: string) => string | undefined,

@@ -71,7 +71,7 @@ suite('fetching kubectl', () => {
   const servers: Server[] = [];
   const tunnels: string[] = [];
 
-  /** The first part of the path says how the site behaves. */
+  /** A fake download site. The first segment of the request path selects its behaviour. */
   const site: RequestListener = ({ url = '' }, response) => {
     const [, how, name] = url.split('/');
     const redirect = (location: string) => response.writeHead(302, { location }).end();

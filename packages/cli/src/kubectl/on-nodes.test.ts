@@ -26,7 +26,10 @@ function archive(files: Readonly<Record<string, string>>): Promise<Buffer> {
   return buffer(tar).then((bytes) => gzipSync(bytes));
 }
 
-/** A host without the tools, a mirror with these files, and two nodes of this architecture whose `/usr/local/bin` is a folder here. */
+/**
+ * Sets up a host that lacks the tools, a mirror that serves these files, and two fake nodes of this architecture. A local folder stands in
+ * for the nodes' `/usr/local/bin`.
+ */
 async function machine(t: TestContext, architecture: string, served: Readonly<Record<string, Buffer>>) {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-tools-'));
   const bin = join(folder, 'bin');

@@ -14,7 +14,10 @@ export interface InstallOptions {
   readonly nodes?: readonly MemberPlan[] | undefined;
 }
 
-/** A `netns` node would otherwise inherit the user's PATH, which a lesson's terminal does not have. */
+/**
+ * The standard PATH for commands on nodes. A `netns` node would otherwise inherit the user's PATH, which can differ from the PATH in a
+ * lesson's terminal.
+ */
 export const NODE_PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** Prints the architecture, and then the tools that are missing. */
 const SURVEY = 'uname -m; for tool; do command -v "$tool" >/dev/null || echo "$tool"; done';
@@ -30,8 +33,8 @@ const VERSION_ARGUMENT: Readonly<Record<NodeTool, string>> = { crictl: '--versio
 const PROCESSORS: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64', ppc64le: 'ppc64' };
 
 /**
- * Puts the tools into `/usr/local/bin` on the nodes that lack them: the host's installed program if it runs there, and otherwise the
- * release for the node's platform. Returns a message for each tool that is still missing.
+ * Installs the tools in `/usr/local/bin` on the nodes that lack them. It copies the host's binary if that runs on the node, and otherwise
+ * uses the release for the node's platform. Returns a message for each tool that is still missing.
  */
 export async function installOnNodes(
   lab: OpenLab,

@@ -16,7 +16,10 @@ function legacyPath(): string {
   return cachedPath('kubectl', `for-${RELEASE}`);
 }
 
-/** The best kubectl in the cache: the release, or else the newest. If there is none, the path that the release would have. */
+/**
+ * Returns the path of a cached kubectl: the version that kubelab implements, or else the newest. If none is cached, returns the path to
+ * which that version would be downloaded.
+ */
 export function keptKubectl(): string {
   const versions = (attempt(() => readdirSync(userCache())) ?? [])
     .flatMap((name) => /^kubectl-(v[\d.]+)-/.exec(name)?.[1] ?? [])

@@ -1,4 +1,4 @@
-/** What the buttons of the dashboard's lesson pane do. This runs in the tutor. */
+/** The handlers for the buttons in the dashboard's lesson pane. They run in the tutor process. */
 import { begin, foldersNamed, help, isUnderWay, next, readLesson, readPlace } from '@kubelab/learn';
 import type { Press } from '@kubelab/learn/tutor';
 import { SILENT } from '../operations/reporter.ts';

@@ -22,12 +22,12 @@ export function isSystemdName(name: string): boolean {
   return name.endsWith(SUFFIX);
 }
 
-/** The `--name` that stands for both labs. */
+/** Removes the `-systemd` suffix, which gives the `--name` value that refers to both lesson labs. */
 export function baseName(name: string): string {
   return isSystemdName(name) ? name.slice(0, -SUFFIX.length) : name;
 }
 
-/** The lab in which a lesson was started last. */
+/** Selects whichever of the two lesson labs started a lesson most recently. */
 export function currentLab<T extends Named>(options: T): T {
   const { name, driver } = options;
   const startedMs = (lab: string) => Number(attempt(() => readPlace(new LabFolder(lab)))?.round ?? 0);
@@ -42,8 +42,8 @@ export function makeCurrent(name: string): void {
 }
 
 /**
- * The lab that runs this lesson. Without Docker, a third-party lesson runs in the ordinary lab, which lists what it lacks: the text search
- * may have found a command that the lesson can do without.
+ * Chooses the lab for this lesson. If the systemd lab is unavailable (without Docker), a third-party lesson runs in the ordinary lab, which
+ * reports the missing features. The need for systemd is only guessed from the lesson's text, so the lesson may still work.
  */
 export async function labFor<T extends Named>(lesson: Lesson, options: T): Promise<T> {
   if (isSystemdName(options.name) || !needsSystemd(lesson)) return options;

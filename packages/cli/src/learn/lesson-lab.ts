@@ -107,7 +107,7 @@ export function hostOf(lab: OpenLab, options: LessonLabOptions): Host {
     async approve(lesson) {
       const isRestart = readPlace(lab.folder)?.folder === lesson.folder;
       if (!isRestart) await requireSuitable(lab, lesson, options);
-      // Restarting the current lesson from inside the lab runs nothing that has not run before.
+      // A restart of the current lesson from inside the lab needs no consent, because it only runs scripts that have already run.
       if (!isRestart || !isWithinLesson()) await requireConsent([lesson], lab.plan.driver, yes);
     },
     async install(programs) {

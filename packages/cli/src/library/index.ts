@@ -97,7 +97,10 @@ export function parseExports(text: string): Record<string, string> {
   );
 }
 
-/** Removes labs that are still running when the process exits. An exit handler cannot wait for a helper, so it runs commands. */
+/**
+ * Removes labs that are still running when the process exits. An exit handler cannot await the helper process, so it spawns kubelab
+ * commands instead.
+ */
 function endWithProcess(): void {
   if (watchesExit) return;
   watchesExit = true;

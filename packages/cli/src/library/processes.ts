@@ -1,6 +1,7 @@
 /**
  * The library loads in the importing process, on Node 18 or newer. A lab's operations need Node 24, change `process.env` and handle
- * signals, so they run in a helper process (`serve.ts`). This file and `index.ts` import no other code of kubelab but `user-folders.ts`.
+ * signals, so they run in a helper process (`serve.ts`). This file and `index.ts` must not import any other kubelab code except
+ * `user-folders.ts`.
  */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';

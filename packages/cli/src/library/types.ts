@@ -18,7 +18,7 @@ export interface LabOptions {
   readonly config?: string;
   /** Further flags of `kubelab up`. */
   readonly flags?: readonly string[];
-  /** Images of the host's engine, or image archives, that are loaded into every node. */
+  /** Images to load into every node. Each is the name of an image in the host's container engine, or the path of an image archive. */
   readonly images?: readonly string[];
   /** The folder that holds the lab. The default is a new one, which is removed with the lab. */
   readonly home?: string;

@@ -15,14 +15,16 @@ import { withArchiveFile } from '../archive-file.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { Reporter } from './reporter.ts';
 
-/** Runs on the node, because the host may have its own containerd. */
+/**
+ * The command that imports an archive into containerd. It runs on the node, because on the host it could reach the host's own containerd.
+ */
 const CONTAINERD_LOAD = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
 
-/** An archive, or an image of the host's engine. */
+/** An image archive, or an image in the host's container engine. */
 export type ImageSource = { readonly file: string } | { readonly image: string };
 
 export interface LoadOptions {
-  /** The name to give the image of an archive. */
+  /** The name to give to the image in an archive. */
   readonly name?: string | undefined;
   /** Loads the images into these nodes only. They have to be running. */
   readonly nodes?: readonly MemberPlan[] | undefined;

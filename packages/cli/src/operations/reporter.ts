@@ -4,7 +4,7 @@ import type { LabPlan } from '@kubelab/lab/plan';
 export interface Reporter {
   readonly info: (line: string) => void;
   readonly warn: (line: string) => void;
-  /** For a progress line that is written piece by piece. */
+  /** The output stream for progress lines that are written incrementally. */
   readonly out: Output;
   /** Resolves with the user's answer. Absent if there is no user to ask. */
   readonly ask?: ((question: string) => Promise<string>) | undefined;
@@ -20,7 +20,7 @@ export interface Output {
 export interface Step {
   readonly title: string;
   readonly isSkipped?: boolean;
-  /** `progress` says what the step is waiting for. `skip` says why it gave up without failing. */
+  /** Runs the step. It calls `progress` to report what it is waiting for, and `skip` to report why it gave up without failing. */
   run(progress: (line: string) => void, skip: (reason: string) => void): Promise<unknown>;
 }
 

@@ -24,7 +24,7 @@ export interface ResetOptions {
   readonly undo?: UndoOptions | undefined;
   /** Called when the reset begins to change the lab. */
   readonly onStart?: () => void;
-  /** Gets a line about each repair that the reset needs, such as restarting members. */
+  /** Called with a message for each repair that the reset performs, such as restarting components. */
   readonly onRepair?: (line: string) => void;
 }
 

@@ -86,7 +86,7 @@ export async function bringUp(
   return { lab: open, tookMs: performance.now() - startMs, withoutPlugin };
 }
 
-/** Returns the nodes that lack a CNI plugin. */
+/** Starts the cluster, and returns the nodes that lack a CNI plugin. */
 async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Promise<readonly string[]> {
   const { plan, driver } = lab;
   const sinceMs = (await driver.wake?.(report.warn)) ?? Date.now();
@@ -96,7 +96,7 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
   const before = await driver.status(lab);
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);
-  // A node with systemd starts like a machine that reboots, so a manifest that the user has removed stays away.
+  // A node with systemd starts like a rebooted machine, so a static pod manifest that the user has removed is not restored.
   const removed = describeLab(plan).hasSystemd ? await withoutManifests(lab) : [];
   for (const { name, host } of removed)
     report.warn(
@@ -256,7 +256,7 @@ async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberS
   }
 }
 
-/** The API is served even if another program uses the ports for Ingresses. */
+/** The ports that must be free. The load balancer only needs its API port, and still works if its Ingress ports are in use. */
 function neededPorts({ kind, published }: MemberPlan): number[] {
   return kind === 'lb' && published.rest !== undefined ? [published.rest] : Object.values(published);
 }

@@ -27,7 +27,7 @@ const NO_HISTORY: History = { first: 1, last: 1, kinds: [], versions: [] };
 const NO_TRACES: Recording['traces'] = { steps: [], missing: [], cursor: '' };
 /** The maximum number of placement tables that the scheduler keeps. */
 const TABLES_MAX = 1000;
-/** The scheduler returns the tables in a ConfigMap, which can hold this many tables of 100 nodes each. */
+/** How many placement tables to request at once. The scheduler returns them in one ConfigMap, which fits this many tables of 100 nodes. */
 const TABLES_AT_ONCE = 25;
 const ANSWER_MS = 30_000;
 

@@ -37,7 +37,7 @@ export function placeOf(
   return group === undefined ? undefined : { group, resource, key };
 }
 
-/** A kind's names and table. `definition` is that of a custom resource, if it is known. */
+/** Returns a kind's names and table columns. For a custom resource, `definition` is its CRD, if known. */
 export function describeKind(
   group: string,
   resource: string,

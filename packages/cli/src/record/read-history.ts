@@ -20,7 +20,7 @@ const REVISIONS_MAX = 200_000;
 /** The time limit for reading encrypted values from the API, which is done one by one. */
 const DECRYPTING_MS = 60_000;
 const DEFINITIONS = '/registry/apiextensions.k8s.io/customresourcedefinitions/';
-/** The cleaner recognizes a Secret by these fields, which a value that was written directly to etcd may lack. */
+/** Redaction recognizes a Secret by these fields. A value that was written directly to etcd may lack them. */
 export const SECRET_TYPE = { apiVersion: 'v1', kind: 'Secret' };
 
 export interface HistoryOptions {
@@ -31,7 +31,7 @@ export interface HistoryOptions {
   readonly onSecret?: (secret: KubeObject | undefined) => void;
 }
 
-/** The returned versions have no timestamps or table cells yet, and are not cleaned. */
+/** Reads the history of all objects from etcd. The returned versions are not redacted, and have no timestamps or table cells yet. */
 export async function readHistory(
   store: StoreSource,
   { read, tell, onSecret }: HistoryOptions,
@@ -145,7 +145,7 @@ function plainTextOf({ value, modRevision }: KeyValue): string | undefined {
   return textOf(inOwnForm({ key: '', value, modRevision }).value);
 }
 
-/** Cleans the objects, and adds the time and the cells of each version. `knownMs` has the exact times of some revisions. */
+/** Redacts the objects, and adds a timestamp and table cells to each version. `knownMs` holds the exact times of some revisions. */
 export function finishHistory(
   history: History,
   cleaner: Cleaner,

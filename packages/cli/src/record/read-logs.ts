@@ -15,7 +15,10 @@ export interface LogOptions {
   readonly tell: (missing: string) => void;
 }
 
-/** Each log is limited to this size, and to an equal share of the total for all member logs or all pod logs. */
+/**
+ * The size limit for one log. In addition, all component logs together, and all pod logs together, are limited to `ALL_CHARACTERS_MAX`,
+ * which is divided equally among them.
+ */
 const LOG_CHARACTERS_MAX = 1_000_000;
 const ALL_CHARACTERS_MAX = 50_000_000;
 const LINES_MAX = 10_000;
@@ -103,7 +106,7 @@ export async function podLogs(
         const whole = `${metadata.namespace}/${metadata.name}/${name}`;
         const query = `container=${name}&timestamps=true&tailLines=${LINES_MAX}`;
         const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/log?${query}`;
-        // If the previous run has already been removed, its log is among the logs that the node retains, so the error is ignored.
+        // Errors are ignored: if the previous container has already been removed, its log is read from the node's retained logs instead.
         if (restartCount > 0) keep(whole, await ask(`${path}&previous=true`).catch(() => ''));
         await ask(path).then(
           (text) => keep(whole, text),

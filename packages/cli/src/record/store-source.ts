@@ -36,7 +36,7 @@ interface Watched {
   readonly events?: readonly { readonly kv: JsonKeyValue }[];
   readonly canceled?: boolean;
   readonly compact_revision?: string;
-  /** The next message has more events of the same revisions. */
+  /** True if etcd has split the response, and the next message continues it. */
   readonly fragment?: boolean;
 }
 

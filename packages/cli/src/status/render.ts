@@ -4,7 +4,7 @@ import type { LabView, MemberReport, NodeReport, PodReport } from './gather.ts';
 
 type Paint = (text: string) => string;
 
-/** Colours by meaning. The plain palette returns text unchanged. */
+/** The colours for each kind of status. The plain palette returns text unchanged. */
 export interface Palette {
   readonly good: Paint;
   readonly bad: Paint;

@@ -8,7 +8,7 @@ import type { Output, Reporter } from '../operations/reporter.ts';
 /** The Debian and Ubuntu packages that the netns driver needs. */
 const PACKAGES = ['docker.io', 'nftables', 'iptables', 'iproute2', 'procps', 'conntrack'];
 const OUTPUT_CHARS_MAX = 20_000;
-/** Without a terminal, one dot is printed for each step of this many percent. */
+/** Without a terminal, a dot is printed each time the progress advances by this many percent. */
 const DOT_PERCENT = 5;
 
 /** Since Debian 13, the Docker client is a separate package that docker.io only recommends. */

@@ -78,7 +78,7 @@ function chooseNetns(why: string, gaps: readonly Gap[], tell: Reporter['info']):
   return { driver: 'netns', gaps };
 }
 
-/** The requested driver if it works here, or the first that does if none was requested. */
+/** Returns the requested driver after checking that it works on this machine. If none was requested, returns the first one that works. */
 export async function usableDriver(wanted: DriverName | undefined, choice: Choice): Promise<ChosenDriver> {
   return wanted === undefined
     ? chooseDriver(choice)

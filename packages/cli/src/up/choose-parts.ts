@@ -107,8 +107,8 @@ export async function chooseParts(
   for (const part of parts) upstream[part] = await programFor(part, folder, current?.upstream?.[part]);
   const isFixed = current !== undefined && (wanted.driver === 'docker' || wanted.controlPlanePods === true);
   const differs = (args: PartArgs) => JSON.stringify(args) !== JSON.stringify(current?.extraArgs ?? {});
-  // Earlier versions ignored the patches in a kind configuration. Such a lab keeps its flags, so that the command that created it can still
-  // start it.
+  // Earlier versions ignored the patches in a kind configuration. A lab that such a version created keeps its current flags, so that the
+  // same command can still start it.
   const keepsArgs =
     isFixed &&
     config.pathsFrom !== undefined &&

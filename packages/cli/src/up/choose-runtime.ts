@@ -23,7 +23,7 @@ export async function chooseRuntime(
   return 'docker';
 }
 
-/** kubelab does not install CRI-O, so only nodes that run the machine's programs can use it. */
+/** Throws unless CRI-O is usable. kubelab does not install CRI-O, so it only works with drivers whose nodes run the host's binaries. */
 export async function requireCrio(
   driver: DriverName,
   missing: (names: readonly string[]) => Promise<readonly string[]> = missingTools,

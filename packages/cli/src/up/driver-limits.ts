@@ -28,7 +28,7 @@ export function withinDriverLimits(given: LabConfig, driver: DriverCapabilities,
   if (!driver.needsEngine && mounts.some(({ hostPath }) => /^\/proc(\/\d+(\/|$)|$)/.test(hostPath)))
     tell("a mount of /proc shows the node's processes: only the docker driver can show the host's");
   const paths = mounts.map((mount) => mount.containerPath);
-  // In a container, the node's own log folder is mounted over its part of a wider mount such as /var, so such a mount is safe.
+  // If the node is a container, a mount of a parent folder such as /var is safe, because the node's own log folder is mounted on top of it.
   for (const path of new Set(paths.filter(holdsPodLogs)))
     if (!driver.needsEngine || isWithin(path, NODE_LOGS))
       tell(`the mount ${path} is ignored: the kubelet would delete the host's files among the logs of pods`);

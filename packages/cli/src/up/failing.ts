@@ -36,7 +36,7 @@ export class FailingMembers {
     return counts.filter(({ ends }) => ends > 0).toSorted((a, b) => b.ends - a.ends)[0];
   }
 
-  /** A line about the member that fails most, with its last error. Throws an error when the member will not recover. */
+  /** Describes the member that has crashed most often, with its last error. Throws if that member is not expected to recover. */
   async describe(): Promise<string | undefined> {
     const worst = await this.#worst();
     if (worst === undefined) return this.#describeUnits();

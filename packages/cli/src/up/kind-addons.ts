@@ -25,8 +25,8 @@ const CONTROL_PLANE = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kub
 const PODS_MS = 60_000;
 
 /**
- * Installs the add-ons of a new cluster and waits for their pods. In an existing cluster it only waits for the DNS servers that have a pod.
- * Like kind, it does not fail if the cluster's configuration prevents the pods from starting.
+ * Installs the add-ons of a new cluster and waits for their pods. In an existing cluster, it only waits for DNS on the nodes that have a
+ * DNS pod. Like kind, it does not fail if the cluster's configuration prevents the pods from starting.
  */
 export async function kindAddonsReady(waiter: Waiter, skip: (reason: string) => void): Promise<void> {
   const { lab } = waiter;
@@ -64,7 +64,7 @@ async function install(client: KubeClient, lab: DriverLab): Promise<void> {
   await client.patch(Namespace, { name: NAMESPACE }, patch, { type: 'merge' });
 }
 
-/** Says which pods are not Ready yet. It does not wait for pods that no node accepts. */
+/** Lists the workloads that are not ready yet. If a pod is unschedulable, Deployments are not waited for. */
 async function missingPods(client: KubeClient): Promise<string | undefined> {
   const scope = { namespace: NAMESPACE };
   const [pods, deployments, daemonSets] = await Promise.all([

@@ -32,8 +32,8 @@ export function proxyChoice(flags: UpFlags, current: KubeProxyOptions | undefine
 }
 
 /**
- * Returns the kube-proxy options from a configuration file. Earlier versions ignored these options in kind files, so an existing lab
- * without a mode does not take one from such a file.
+ * Returns the kube-proxy options from a configuration file. Earlier versions ignored these options in kind files, so they are still ignored
+ * for an existing lab that has no proxy mode set.
  */
 export function proxyOfFile(
   config: LabConfig,

@@ -37,7 +37,7 @@ const NO_CONFIG: LabConfig = { notices: [] };
 const USUAL = { driver: undefined, timings: 'lab', nodes: 3, etcd: 3, apiservers: 2 } as const;
 const LIGHT = { driver: 'hollow', timings: 'light', nodes: 1, etcd: 1, apiservers: 1 } as const;
 
-/** Reads a lab's configuration file. Relative paths start at the file's folder, or at the working directory in kind's format. */
+/** Reads a lab's configuration file. Relative paths are resolved against the file's folder, or, for a kind file, the working directory. */
 export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
   if (path === undefined) return NO_CONFIG;
   const text = await readText(path, FILE_BYTES_MAX).catch((error: NodeJS.ErrnoException) => {

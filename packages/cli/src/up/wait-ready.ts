@@ -39,7 +39,10 @@ export interface Waiter {
 
 export class WaitTimeout extends Error {}
 
-/** Polls until `check` returns undefined. Its text says what is still missing, and becomes the error message after the timeout. */
+/**
+ * Polls until `check` returns undefined. Until then, `check` returns a description of what is still missing, which becomes the error
+ * message on a timeout.
+ */
 export async function until(
   what: string,
   { failing, waitMs, tell }: Waiter,
@@ -98,9 +101,9 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
 }
 
 /**
- * Waits until every node is Ready. A node in `started` must have reported its status since then, because the API still has its old status.
- * With systemd, a running node may have no kubelet, so every node must also have renewed its Lease since then.
- * Nodes that only lack the user's CNI plugin count as ready, and their names are returned.
+ * Waits until every node is Ready. A node in `started` must have reported its status since the lab started, because the API still has its
+ * old status. With systemd, a running node may have no kubelet, so every node must also have renewed its Lease since then. Nodes that only
+ * lack the user's CNI plugin count as ready, and their names are returned.
  */
 export async function nodesReady(
   waiter: Waiter,

@@ -19,7 +19,7 @@ import type {
 } from '../types.ts';
 import { WorkQueue } from './work-queue.ts';
 
-/** A pass that takes longer than this is aborted by its signal. */
+/** The timeout for one reconcile call. After this time, the call's signal is aborted. */
 const PASS_TIMEOUT_MS = 60_000;
 
 /** Thrown by a pass that would only fail again. It is logged, and not retried until the object changes. */
@@ -39,7 +39,8 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
   const log = deps.log.child({ controller: spec.name });
   const queue = new WorkQueue({ clock });
   /**
-   * For each key, the writes that caused it to be queued. The causes saved for a delayed requeue are only used if the key has no others.
+   * For each key, the writes that caused it to be queued. `delayedFor` keeps the causes for a delayed requeue, which are only used if no
+   * new write has queued the key.
    */
   const queuedFor = new Map<ObjectKey, readonly Cause[]>();
   const delayedFor = new Map<ObjectKey, readonly Cause[]>();

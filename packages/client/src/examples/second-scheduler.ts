@@ -8,7 +8,7 @@ const NAME = 'mine';
 export function secondScheduler({ client, informers, events }: kube.ControllerDeps): kube.ControllerSpec {
   const nodes = informers.of(Node);
   const pods = informers.of(Pod);
-  /** Pod → node, including bindings that the watch has not shown yet. */
+  /** The node of each pod, including bindings that the watch has not delivered yet. */
   const places = new Map<kube.ObjectKey, string | undefined>();
   const see = (pod: kube.DeepReadonly<Pod>) =>
     isPodActive(pod) ? places.set(objectKey(pod), pod.spec.nodeName) : places.delete(objectKey(pod));

@@ -29,7 +29,7 @@ const PAGE_ITEMS = 500;
 const BACKOFF_FIRST_MS = 50;
 /** Shorter than upstream's 30 s, because a lab should recover quickly, and a failing list costs little. */
 const BACKOFF_MAX_MS = 2_000;
-/** Upstream's range. The random duration keeps watches from ending all at the same time. */
+/** Watch timeouts are chosen at random from the same range as in upstream, so that watches do not all end at the same time. */
 const WATCH_SECONDS_MIN = 300;
 /** A watch that ends sooner than this counts as failed, even if it ended without an error. */
 const WATCH_SHORT_MS = 1_000;
@@ -121,7 +121,7 @@ export class Reflector<T extends KubeObject> {
     if (!isStatus(error) && !(error instanceof TransportError)) throw error;
     if (isStatus(error, 'NotFound')) this.#store.notServed?.();
     const delayMs = this.#backoff.nextMs();
-    // A repeated error is only logged at debug level, until another one occurs.
+    // An error that is the same as the previous one is only logged at debug level.
     const level = error.message === this.#lastTrouble ? 'debug' : 'warn';
     this.#lastTrouble = error.message;
     this.#log[level]('list and watch interrupted', { err: error.message, retryMs: Math.round(delayMs) });

@@ -13,7 +13,9 @@ export function shareParts(object: object, like: object | undefined): void {
   if (like !== undefined && !Object.isFrozen(object)) shareFields(object as Parts, like as Parts, 0);
 }
 
-/** Returns whether the two values are completely equal. The next two functions do the same. */
+/**
+ * Shares the equal parts of `parts[key]` and `like[key]`. Like the next two functions, it returns whether the values are completely equal.
+ */
 function share(parts: Parts, like: Parts, key: string | number, depth: number): boolean {
   const own = parts[key];
   const other = like[key];

@@ -82,7 +82,7 @@ class Elector {
   get #stretch(): number {
     return this.#pace.stretch(this.#options.leaseDurationMs);
   }
-  /** Half of the deadline, so that two servers can be tried. */
+  /** The timeout for one request. It is half of the renew deadline, so that there is time to try a second server. */
   get #timeoutMs(): number {
     return (this.#stretch * this.#options.renewDeadlineMs) / 2;
   }
@@ -114,7 +114,8 @@ class Elector {
       if (!isTaken) {
         // Other instances time the lease from when they see the renewal, so starting the deadline before the write is safe (LE-3).
         const deadlineMs = clock.monotonic() + this.#stretch * renewDeadlineMs;
-        // Use the earlier deadline for now, because the write may shorten the lease even if its response is lost.
+        // Until the write is confirmed, use the earlier of the two deadlines, because the write may shorten the lease even if its response
+        // is lost.
         if (this.holder === identity) this.#deadlineMs = Math.min(this.#deadlineMs, deadlineMs);
         await this.#write(seen, this.#stretch * leaseDurationMs);
         this.#deadlineMs = deadlineMs;
@@ -145,8 +146,8 @@ class Elector {
   }
 
   /**
-   * With version `0` the server answers from its cache, which matters because waiting instances read the lease all the time. An outdated
-   * answer does no harm, because a write based on it fails (LE-2).
+   * Reads the lease. With resourceVersion `0` the server responds from its cache, which matters because standby instances poll the lease
+   * constantly. A stale response does no harm, because a write based on it fails (LE-2).
    */
   async #look(resourceVersion?: '0'): Promise<void> {
     const { client, namespace, name, clock } = this.#options;

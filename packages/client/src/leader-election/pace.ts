@@ -5,7 +5,7 @@
 
 /** The median of this many rounds is used, so that a single slow round during a server failure has no effect. */
 const ROUNDS = 5;
-/** A lease lasts at least as long as this many rounds. */
+/** The lease duration is at least this many times the duration of one election round. */
 const ROUNDS_PER_LEASE = 100;
 /** A lease is never extended beyond the duration that Kubernetes' own components use. */
 const LEASE_MS_MAX = 15_000;

@@ -173,7 +173,7 @@ const CACHE_MS = 10_000;
 /** Health checks must not wait for an API server that is down. */
 const WAIT_MS_MAX = 500;
 
-/** Returns a function that gives the client CA which the API server publishes, or the last known one if it cannot be read. */
+/** Returns a getter for the client CA that the API server publishes. If the CA cannot be read, the getter returns the last known one. */
 function publishedClientCa(client: KubeClient, clock: Clock, log: Logger) {
   let ca: string | undefined;
   let reading: Promise<unknown> | undefined;

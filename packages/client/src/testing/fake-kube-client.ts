@@ -294,7 +294,7 @@ function selectorOf<T extends KubeObject>(
     fields.matches(fieldsOf(type, object));
 }
 
-/** With a selector, an object can appear or disappear without being created or deleted. */
+/** Converts a change to a watch event. With a selector, an update can become an ADDED or DELETED event. */
 function eventOf(
   change: Change,
   isWanted: (object: KubeObject) => boolean,

@@ -8,7 +8,7 @@ import type { ClientConfig } from '../types.ts';
 import { refusalOf } from './call.ts';
 import { type Transport, TransportError, type TransportResponse, type WatchFrame } from './transport.ts';
 
-/** A peer that disappeared is detected after this time and ten probes at intervals of a second. */
+/** The idle time before TCP keepalive probes start. A dead peer is detected after ten more seconds, with one probe per second. */
 const TCP_KEEPALIVE_MS = 5_000;
 const WATCH_ANSWER_TIMEOUT_MS = 10_000;
 /** Size limit of a watch event. A server that sends more is not compatible. */

@@ -62,8 +62,8 @@ function changesNothing(setting: string): boolean {
 }
 
 /**
- * Removes settings of these gates from a command line if they match the actual behaviour. Other settings are kept, and are rejected later.
- * Returns undefined if there is nothing to remove.
+ * Removes the feature gates of other releases from a command line, if their values match what kubelab already does. Gates with other values
+ * are kept, and are rejected later. Returns undefined if there is nothing to remove.
  */
 export function withoutOtherReleasesGates(given: readonly string[]): Exclude<Arguments, string> | undefined {
   const notices: Notice[] = [];

@@ -16,7 +16,7 @@ import { isDecided, withCondition } from './state.ts';
 const KUBELET_CLIENT = 'kubernetes.io/kube-apiserver-client-kubelet';
 const KUBELET_SERVING = 'kubernetes.io/kubelet-serving';
 
-/** Requests for serving certificates are checked again until they are this old. */
+/** Requests for serving certificates are rechecked until they reach this age. */
 const NEW_MS = 60_000;
 
 export function approvingController(

@@ -61,7 +61,7 @@ function areNodes(organizations: readonly string[]): boolean {
   return organizations.length === 1 && organizations[0] === NODES;
 }
 
-/** All of the wanted usages are required except `key encipherment`, which only RSA keys support. */
+/** Returns an error message unless the usages match `wanted`. `key encipherment` is optional, because only RSA keys support it. */
 function wrongUsages(usages: readonly string[], wanted: readonly string[]): string | undefined {
   const isRight =
     usages.every((usage) => wanted.includes(usage)) &&

@@ -2,8 +2,8 @@
  * CronJob controller — starts a Job at each time of a schedule.
  * Reads: cronjobs, jobs (cache). Writes: jobs, cronjobs/status.
  * Invariants
- *   CRJ-1  each scheduled time starts at most one Job, because the Job's name is derived from it, and a finished Job is only deleted
- *          once the cached status has its time
+ *   CRJ-1  each scheduled time starts at most one Job, because the Job's name is derived from that time. A finished Job is only
+ *          deleted once the CronJob's cached status records the Job's scheduled time
  *   CRJ-2  with Forbid at most one Job runs
  *   CRJ-3  if several times were missed, only the latest one starts a Job
  */
@@ -25,7 +25,7 @@ import {
   type CachedCronJob,
 } from './plan.ts';
 
-/** The longest delay of a timer, after which the schedule is checked again. */
+/** The maximum time to wait before the schedule is checked again. */
 const WAIT_MAX_MS = 3_600_000;
 
 /** The writes that have succeeded so far in a pass. The status reflects them even if later writes fail. */
@@ -67,7 +67,8 @@ export function cronJobController({ client, informers, events, clock }: Controll
     } finally {
       wasUpToDate = await writeStatus(cron, own, progress);
     }
-    // CRJ-1: only delete finished Jobs if the status was already up to date. Otherwise the status write triggers another pass.
+    // CRJ-1: delete finished Jobs only if the CronJob's status needed no update. If it did, the status write triggers another pass, which
+    // deletes them.
     if (wasUpToDate) await allOrThrow(plan.forget.map((job) => removeJob(cron, job)));
     if (plan.nextMs === undefined) return done;
     return { requeueAfterMs: Math.max(1, Math.min(WAIT_MAX_MS, plan.nextMs - clock.now())) };
@@ -139,7 +140,7 @@ export function cronJobController({ client, informers, events, clock }: Controll
         name,
         namespace,
         uid,
-        // Keep the first recorded version, so that changes to the Job do not cause status writes.
+        // Keep the Job's resourceVersion as it was first recorded, so that changes to the Job do not cause writes to the CronJob's status.
         resourceVersion:
           cron.status?.active?.find((ref) => ref.uid === uid)?.resourceVersion ?? resourceVersion,
       }))

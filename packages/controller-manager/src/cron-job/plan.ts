@@ -13,7 +13,7 @@ import { byCreation, copyOf, type Cached, timeMs } from '../shared/objects.ts';
 export type CachedCronJob = Cached<CronJob>;
 type CachedJob = Cached<Job>;
 
-/** CRJ-3: limits the counting of missed times, for example after the clock has jumped. */
+/** CRJ-3: the maximum number of missed schedule times to count. There can be very many, for example after the clock has jumped. */
 const MISSED_TIMES_MAX = 100;
 const INSTANTIATED = 'cronjob.kubernetes.io/instantiate';
 const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
@@ -80,7 +80,7 @@ export function planCronJob(cron: CachedCronJob, jobs: readonly CachedJob[], now
   return { ...waiting, dueMs, replace, ...(missedCount > MISSED_TIMES_MAX ? { event: tooMany } : {}) };
 }
 
-/** The latest scheduled time that has passed without a Job. Earlier ones are skipped. */
+/** Finds the most recent scheduled time that has passed without starting a Job. Earlier missed times are skipped. */
 function lastMissed(
   cron: CachedCronJob,
   schedule: CronSchedule,

@@ -105,13 +105,16 @@ export function fitOf({ spec: { template } }: CachedDaemonSet, node: CachedNode)
 export interface DaemonPlan {
   readonly createOn: readonly string[];
   readonly remove: readonly CachedPod[];
-  /** The pods in `remove` that have terminated, which daemon pods should never do. */
+  /** The pods in `remove` that have terminated. A daemon pod is not expected to terminate. */
   readonly ended: readonly CachedPod[];
   /** The time at which a failed daemon may be recreated; undefined if there is none. */
   readonly retryMs?: number;
 }
 
-/** Plans one daemon for each node that needs one (DS-1) and none elsewhere, and then the update within its limits (DS-2). */
+/**
+ * Plans one daemon pod for each node that needs one, and none on other nodes (DS-1). Then plans the rolling update within its limits
+ * (DS-2).
+ */
 export function planDaemons(
   set: CachedDaemonSet,
   nodes: readonly CachedNode[],
@@ -214,7 +217,7 @@ function outdated({ set, nodes, byNode, hash, isAvailable }: Rollout): CachedPod
   const working: CachedPod[] = [];
   for (const node of nodes) {
     const pod = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation)[0];
-    // If the node's fit is `stay`, an outdated pod is still deleted, but it is not replaced.
+    // On a node that may keep its pod but must not get a new one (`stay`), an outdated pod is deleted without a replacement.
     const fit = fitOf(set, node);
     if (fit === 'never' || (fit === 'stay' && pod === undefined)) continue;
     if (pod === undefined || !isAvailable(pod)) unavailable++;

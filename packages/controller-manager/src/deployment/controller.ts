@@ -158,7 +158,9 @@ export function deploymentController({ client, informers, events, clock }: Contr
     events.event(deployment, 'Normal', 'ScalingReplicaSet', `Scaled ${way} replica set ${sizeChange(draft)}`);
   }
 
-  /** The annotation is written with the status, because any other write of it would count as a new generation. */
+  /**
+   * Writes the status together with the revision annotation. Writing the annotation separately would increment the Deployment's generation.
+   */
   async function writeStatus(
     deployment: CachedDeployment,
     counted: DeploymentStatus,

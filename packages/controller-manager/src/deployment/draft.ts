@@ -12,7 +12,7 @@ export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas';
 export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas';
 export const POD_TEMPLATE_HASH = 'pod-template-hash';
 
-/** The planned state of one ReplicaSet. If it differs from `set` at the end, it is written by one conditional update. */
+/** The planned state of one ReplicaSet. If it differs from `set` after planning, the ReplicaSet is changed with one conditional update. */
 export interface SetDraft {
   readonly set: CachedSet;
   replicas: number;
@@ -57,8 +57,8 @@ export function totalReplicas(drafts: readonly SetDraft[]): number {
 }
 
 /**
- * Number of available pods that will remain when the set has reached its planned size. Upstream uses the status as it is, and may then rely
- * on pods of a set that is about to shrink.
+ * The number of available pods that will remain when the ReplicaSet has reached its planned size. Upstream uses `status.availableReplicas`
+ * unchanged, and so may count pods that are about to be deleted.
  */
 export function availableReplicas(draft: SetDraft): number {
   return Math.min(draft.replicas, draft.set.status?.availableReplicas ?? 0);

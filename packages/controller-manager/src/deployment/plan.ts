@@ -34,7 +34,7 @@ export interface DeploymentView {
   readonly deployment: CachedDeployment;
   /** All ReplicaSets of the Deployment. */
   readonly sets: readonly CachedSet[];
-  /** The pods of one of these sets. Only used by `Recreate`, which waits until the old ones are gone. */
+  /** Returns the pods of a ReplicaSet. Only the `Recreate` strategy needs this, because it waits until the old pods are gone. */
   readonly podsOf: (set: CachedSet) => readonly Cached<Pod>[];
 }
 
@@ -123,7 +123,7 @@ function hasRunningPods(sets: readonly CachedSet[], podsOf: DeploymentView['pods
   return sets.flatMap(podsOf).some((pod) => !isPodTerminal(pod));
 }
 
-/** If there is no Progressing condition yet, records that the rollout found an existing set. */
+/** Adds a `Progressing` condition that says an existing ReplicaSet was found, unless the status already has a condition of that type. */
 function noteFound(status: DeploymentStatus, set: CachedSet, nowMs: number): DeploymentStatus {
   const conditions = status.conditions ?? [];
   if (conditions.some(({ type }) => type === 'Progressing')) return status;

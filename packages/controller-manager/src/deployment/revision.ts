@@ -65,8 +65,8 @@ function withoutHash(template: Cached<PodTemplateSpec> | undefined): unknown {
 }
 
 /**
- * Updates the new set's annotations: those of the Deployment, and a revision above all others. A set that becomes new again by a rollback
- * keeps a list of its earlier revisions.
+ * Copies the Deployment's annotations to the new ReplicaSet, and gives it the highest revision. If a rollback reuses an old ReplicaSet, its
+ * earlier revisions are kept in an annotation.
  */
 export function syncRevision(
   draft: SetDraft,

@@ -83,7 +83,7 @@ test('scaling a Deployment whose template has no ReplicaSet yet grows the newest
   );
 });
 
-/** A cluster in which the Deployment's plan is carried out at once, while sets and pods change and fail at random between the passes. */
+/** A simulated cluster that applies each Deployment plan immediately. Between passes, ReplicaSets and pods change and fail at random. */
 class Rollout {
   readonly deployment: Deployment;
   readonly #random: Random;

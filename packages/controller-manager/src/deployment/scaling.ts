@@ -78,7 +78,7 @@ function scaleProportionally(deployment: CachedDeployment, all: readonly SetDraf
   if (largest !== undefined) scaleTo(largest, deployment, Math.max(0, largest.replicas + toAdd - added));
 }
 
-/** The set's share of the pods that are still to be added or, if negative, removed. */
+/** Returns this ReplicaSet's proportional share of `left`, the number of pods that remain to be added (or removed, if negative). */
 function proportion(deployment: CachedDeployment, draft: SetDraft, left: number): number {
   const wanted = wantedReplicas(deployment);
   if (wanted === 0) return -draft.replicas;

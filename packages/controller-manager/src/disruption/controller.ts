@@ -59,8 +59,8 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
   };
 
   /**
-   * The total number of pods that their controllers want, each controller counted once. Pods without a controller do not count, because
-   * they would not be replaced.
+   * Sums the desired replicas of the pods' controllers, counting each controller once. Pods without a controller are not counted, because
+   * nothing would replace them.
    */
   async function expected(
     budget: CachedBudget,

@@ -28,7 +28,10 @@ const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const MANAGER = 'endpointslicemirroring-controller.k8s.io';
 const SKIP_MIRROR = 'endpointslice.kubernetes.io/skip-mirror';
 const KEPT_BY = 'endpoints.kubernetes.io/managed-by';
-/** This controller writes its own slices. Endpoints that earlier versions of it created lack the SKIP_MIRROR label. */
+/**
+ * The cluster DNS controller writes its own EndpointSlices, so its Endpoints are not mirrored. It is recognized by name, because Endpoints
+ * that its earlier versions created lack the SKIP_MIRROR label.
+ */
 const CLUSTER_DNS = 'cluster-dns-controller';
 const ADDRESSES_MAX = 1000;
 const BY_NAME = 'mirrored';

@@ -47,8 +47,8 @@ export interface SlicePlan {
 }
 
 /**
- * Updates the slices of a Service with as few writes as possible: endpoints stay in their slice. New ones first go to slices that are
- * written anyway, then to those with room, and then to new slices.
+ * Plans a Service's EndpointSlices with as few writes as possible. Existing endpoints stay in their slice. New endpoints are added first to
+ * slices that need an update anyway, then to other slices with room, and then to new slices.
  */
 export function planSlices(
   service: CachedService,

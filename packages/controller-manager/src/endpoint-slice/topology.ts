@@ -1,6 +1,6 @@
 /**
- * Hints for `service.kubernetes.io/topology-mode: Auto`: each zone gets endpoints in proportion to the CPU of its nodes, its own ones
- * first. Pure; upstream: `topologycache`.
+ * Computes hints for `service.kubernetes.io/topology-mode: Auto`. Each zone is assigned endpoints in proportion to the CPU of its nodes,
+ * starting with the endpoints that run in that zone. Pure; upstream: `topologycache`.
  */
 import { amountOf, isNodeReady, type Node } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';

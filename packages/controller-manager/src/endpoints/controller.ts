@@ -26,8 +26,8 @@ export function endpointsController({ client, informers, events }: ControllerDep
 
   const triggerTimes = new TriggerTimes();
   /**
-   * The uids of Endpoints whose Service was deleted. They must be remembered, because user-created Endpoints without a Service may
-   * also belong to a Service that does not exist yet.
+   * The uids of Endpoints whose Service was deleted. A missing Service is not enough reason to delete Endpoints, because a user may create
+   * Endpoints before their Service.
    */
   const leftOver = new Map<ObjectKey, string>();
 

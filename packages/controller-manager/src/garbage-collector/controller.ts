@@ -94,7 +94,7 @@ export function garbageCollector(
     const areThere = owners.every((owner) => owner !== undefined && owner.state !== 'waits-for-dependents');
     if (areThere && invalid.length === 0) return done;
     if (owners.includes(undefined) && isStillListing()) return { requeueAfterMs: SYNC_RETRY_MS };
-    // Check again later, because no watch event reports an owner that is deleted before its kind has been listed.
+    // If an owner is deleted before its kind has been listed, no watch event reports the deletion. In that case, check again later.
     const mayMissOwner = owners.includes(undefined) && !monitors.hasSynced();
     await collect(node);
     return mayMissOwner ? { requeueAfterMs: UNLISTED_OWNER_RETRY_MS } : done;
@@ -119,8 +119,8 @@ export function garbageCollector(
   }
 
   /**
-   * Until the first lists are complete, an unknown owner was probably just not listed yet. After a time limit the API server is asked
-   * instead.
+   * Whether the initial lists are still in progress. Until they finish, an unknown owner has probably just not been listed yet. Returns
+   * false after a timeout, so that the owner is then looked up in the API server.
    */
   function isStillListing(): boolean {
     return !monitors.hasSynced() && clock.monotonic() - startMs < LISTING_TIMEOUT_MS;
@@ -142,7 +142,10 @@ export function garbageCollector(
     await carryOut(node.type, live, plan, verdicts);
   }
 
-  /** Saves a read in the common case that all owners are known to be gone. The deletion fails if the cached object is outdated (K3). */
+  /**
+   * Deletes an object without reading it from the API server first, if all its owners are known to be gone. Returns whether it was deleted.
+   * The deletion fails if the cached object is outdated (K3).
+   */
   async function deleteCached(node: GraphNode): Promise<boolean> {
     const cached = monitors.cached(node);
     if (cached?.metadata.uid !== node.uid || cached.metadata.deletionTimestamp !== undefined) return false;
@@ -223,7 +226,7 @@ export function garbageCollector(
     return restAfter(waitingFor.length);
   }
 
-  /** Orphaning deletion: the owner is first removed from its dependents, and then deleted. */
+  /** Handles an orphaning deletion: removes the owner from the `ownerReferences` of its dependents, and then lets the owner be deleted. */
   async function removeFromDependents(node: GraphNode): Promise<Result> {
     if (!monitors.hasSynced()) return { requeueAfterMs: SYNC_RETRY_MS };
     await allOrThrow(

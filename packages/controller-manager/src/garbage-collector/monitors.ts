@@ -79,7 +79,7 @@ export class Monitors {
     this.#options = options;
   }
 
-  /** To be called before the informers start. */
+  /** Adds handlers to the informers that are shared with other controllers. Must be called before the informers start. */
   watchShared(): void {
     const { graph, look } = this.#options;
     for (const type of SHARED) {
@@ -112,7 +112,7 @@ export class Monitors {
     for (const [id, type] of wanted) if (!this.#running.has(id)) this.#running.set(id, this.#start(type));
   }
 
-  /** The whole object, if other controllers cache its resource. */
+  /** Returns the full object from a shared informer, or undefined if no other controller caches its resource. */
   cached({ type, namespace, name }: GraphNode): Cached<KubeObject> | undefined {
     if (!SHARED.includes(type)) return undefined;
     return this.#deps.informers.of(type).get(keyOf(namespace, name));

@@ -74,7 +74,7 @@ export function limitReplicas(
   };
 }
 
-/** The API server defaults both directions of a `behavior`. */
+/** A fallback for a missing `scaleUp` or `scaleDown`. Normally the API server sets defaults for both. */
 const NO_RULES: Rules = { policies: [] };
 const READY = { reason: 'ReadyForNewScale', message: 'recommended size matches current size' };
 const STABILIZED_DOWN = {

@@ -51,7 +51,7 @@ export interface TargetView {
 
 export class MetricError extends Error {
   readonly reason: string;
-  /** The message prefixed with the failed metric, for the summary of several failures. */
+  /** The error message with a prefix that names the failed metric. Used when the failures of several metrics are summarized. */
   readonly summary: string;
   constructor(reason: string, summary: string, cause: unknown) {
     super(errorMessage(cause), { cause });

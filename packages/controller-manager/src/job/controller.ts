@@ -103,7 +103,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     const plan = planJob(job, owned, clock.now(), rfc3339(clock.now()));
     const error = mayWrite ? await writePods(job, plan) : undefined;
     const status = mayWrite && error === undefined ? statusAfterWrites(plan) : plan.status;
-    await writeStatus(job, { ...plan, status }); // before the finalizers are removed: JOB-1
+    await writeStatus(job, { ...plan, status }); // JOB-1: before finalizers are removed
     await allOrThrow(plan.release.map(release));
     if (error !== undefined) throw error;
     return restAfter(owned.length, plan.requeueAfterMs);
@@ -182,7 +182,7 @@ function podFor(job: CachedJob, { index, failures, ignored = 0 }: NewPod = {}): 
 }
 
 const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
-/** The API server appends five characters to a prefix of this length. */
+/** The maximum length of a `generateName` prefix. The API server appends five characters, and the name may have 63. */
 const GENERATED_PREFIX_MAX = 58;
 
 function withSuspended(job: CachedJob, conditions: JobCondition[], now: string): JobCondition[] {

@@ -2,7 +2,7 @@ import type { Job, PodFailurePolicyRule } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 
-/** The consequence of a failed pod for its job, by the first matching rule of `podFailurePolicy`. */
+/** How a failed pod affects its Job, according to the first matching rule of `podFailurePolicy`. */
 export interface FailureVerdict {
   readonly action: 'Count' | 'Ignore' | 'FailIndex' | 'FailJob';
   readonly message?: string;

@@ -33,7 +33,7 @@ export interface JobPlan {
   readonly isFailing: boolean;
   /** Finished pods whose finalizer can be removed once `status` is written. */
   readonly release: readonly CachedPod[];
-  /** Counts the existing pods; `statusAfterWrites` adds the planned changes. */
+  /** The status based on the pods that exist now. `statusAfterWrites` adjusts it for the planned creates and deletes. */
   readonly status: JobStatus;
   readonly requeueAfterMs?: number;
   /** Conditions that this pass adds: first `SuccessCriteriaMet` or `FailureTarget`, and `Complete` or `Failed` once no pod is left. */

@@ -25,7 +25,7 @@ const POD_GONE_DELAY_MS = 50;
 export function namespaceController({ client, informers, clock }: ControllerDeps): ControllerSpec {
   const namespaces = informers.of(Namespace);
   const pods = informers.of(Pod);
-  /** `terminating` has the uids of the namespaces that were already terminating when the discovery began. */
+  /** The cached discovery result. `terminating` holds the uids of the namespaces that were already terminating when discovery began. */
   let known:
     | { readonly discovery: Discovery; readonly atMs: number; readonly terminating: ReadonlySet<string> }
     | undefined;

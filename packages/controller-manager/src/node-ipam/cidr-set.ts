@@ -1,6 +1,6 @@
 import { formatNetwork, type IpNetwork, networkSize, parseNetwork } from '@kubelab/component-base/ip';
 
-/** Limits the number of subnets of a large range. This is more than any cluster has nodes. */
+/** The maximum number of subnets into which a range is divided. No cluster has this many nodes. */
 const PARTS_MAX = 65_536;
 
 /** Divides the cluster CIDR into equal subnets ("parts") for nodes. It keeps no allocation state, because the nodes record it. */
@@ -8,7 +8,10 @@ export class CidrSet {
   readonly #cluster: IpNetwork;
   readonly #partBits: number;
   readonly #partSize: bigint;
-  /** Caches the part ranges of the CIDRs from the last call. Parsing all of them for each new node would take seconds. */
+  /**
+   * For each CIDR from the last call, the first and last subnet that it overlaps. Cached, because parsing all CIDRs again for each new node
+   * would take seconds.
+   */
   #parsed = new Map<string, readonly [from: number, to: number]>();
   /** Number of nodes for which the cluster CIDR has room. */
   readonly size: number;

@@ -48,8 +48,8 @@ const LEASE_NAMESPACE = 'kube-node-lease';
 const WORKERS = 8;
 
 /**
- * `cacheClient` reads leases, which upstream's role for this controller does not allow. `processStartMs` is the wall-clock time at
- * which this process started, which can be long before it became the leader.
+ * `cacheClient` is used to read leases, because upstream's role for this controller does not allow that. `processStartMs` is the wall-clock
+ * time at which this process started, which can be long before it became the leader.
  */
 export function nodeLifecycleController(
   deps: ControllerDeps,

@@ -12,14 +12,14 @@
 
 /** A node counts as silent after this many times the longest recent pause between heartbeats. */
 const PAUSES_PER_GRACE = 3;
-/** A node counts as recently alive for up to this many times its longest pause. */
+/** A node counts as recently alive until its last heartbeat is older than this factor times its longest gap between heartbeats. */
 const PAUSES_WHILE_ALIVE = 1.5;
 /**
  * Used to estimate the interval between lease renewals from the request latency. Between two renewals, a kubelet on the same machine does
  * about as much work as ten requests of this process.
  */
 const REQUESTS_PER_PAUSE = 10;
-/** A pause is remembered for at least this time, and for at most twice as long. */
+/** A measured heartbeat gap or request latency is remembered for at least this long, and for at most twice as long. */
 const PACE_WINDOW_MS = 30_000;
 /** Even on a very slow machine, a node that is silent for longer than this counts as dead. */
 const GRACE_MAX_MS = 60_000;
@@ -176,8 +176,8 @@ export class NodeHeartbeats {
 }
 
 /**
- * Tracks the highest request latency that has occurred at least twice. A slow machine is slow repeatedly, while a single slow response
- * proves nothing. The latest request also counts by itself, but only until there has been time for another one.
+ * Tracks the highest request latency that has occurred at least twice, because a single slow response does not show that the machine is
+ * slow. The latency of the most recent request counts even if it has occurred only once, but only for `newestCountsMs`.
  */
 class RepeatedWaits {
   readonly #newestCountsMs: number;

@@ -53,7 +53,9 @@ import {
 import { recyclerName, recyclerPod } from './recycler.ts';
 
 const WORKERS = 4;
-/** Most pods are scheduled at once, so a claim only reports pods that wait longer than this. */
+/**
+ * The delay before a new pod triggers a pass for its claims. Most pods are scheduled sooner, so their claims need no event about waiting.
+ */
 const UNSCHEDULED_MS = 5000;
 const CLAIM = 'claim:';
 const VOLUME = 'volume:';
@@ -318,7 +320,7 @@ export function persistentVolumeBinder(
     const folder = folderOf(volume);
     if (folder === undefined) {
       if (volume.spec?.hostPath === undefined) return;
-      // As in upstream, only folders that are certainly temporary are deleted from a node's own file system.
+      // As in upstream, a hostPath volume is only deleted if its path is under /tmp.
       const why = 'host_path deleter only supports /tmp/.+ but received provided';
       await setPhase(volume, 'Failed', `${why} ${volume.spec.hostPath.path}`);
       return;

@@ -15,7 +15,7 @@ import { PROVISIONED_BY, type CachedClaim, type CachedClass, type CachedVolume }
 
 export const NODE_DRIVER = 'node.storage.kubelab.dev';
 export const SHARED_DRIVER = 'shared.storage.kubelab.dev';
-/** The provisioner of kind and k3s, which their tutorials name. Its volumes are folders on one node, too. */
+/** The provisioner name that kind and k3s use, and that appears in their tutorials. Its volumes are also folders on one node. */
 const LOCAL_PATH = 'rancher.io/local-path';
 export const HOSTNAME = 'kubernetes.io/hostname';
 /** The folders that the node has to remove: `node/pvc-…` and `shared/pvc-…`, separated by commas. */
@@ -25,7 +25,10 @@ export function isOurs(provisioner: string | undefined): boolean {
   return provisioner === NODE_DRIVER || provisioner === SHARED_DRIVER;
 }
 
-/** The built-in driver that handles a provisioner's claims. It stands in for LOCAL_PATH unless a pod runs the real provisioner. */
+/**
+ * Returns the built-in driver that handles a provisioner's claims, if there is one. The built-in node driver handles LOCAL_PATH claims,
+ * unless a pod runs the real local-path provisioner.
+ */
 export function driverFor(provisioner: string, pods: () => readonly CachedPod[]): string | undefined {
   if (isOurs(provisioner)) return provisioner;
   return provisioner === LOCAL_PATH && !pods().some(isLocalPathProvisioner) ? NODE_DRIVER : undefined;

@@ -10,7 +10,7 @@ export function recyclerName(volume: CachedVolume): string {
   return `recycler-for-${volume.metadata.name}`;
 }
 
-/** The pod that empties a volume. This is only possible for folders of a node and for NFS. */
+/** Builds the pod that empties a volume. Returns undefined unless the volume is a hostPath or NFS volume. */
 export function recyclerPod(volume: CachedVolume): NewObject<Pod> | undefined {
   const { hostPath, nfs, nodeAffinity } = volume.spec ?? {};
   if (hostPath === undefined && nfs === undefined) return undefined;

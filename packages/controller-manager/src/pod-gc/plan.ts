@@ -30,7 +30,7 @@ export function collectablePods({ pods, nodes, lostNodes, terminatedThreshold }:
     for (const pod of terminated.slice(0, Math.max(0, terminated.length - terminatedThreshold))) add(pod);
   }
   for (const pod of pods) {
-    // This pod represents a process of the lab, which exists whether or not its Node does.
+    // Never delete a pod that represents one of the lab's own processes, because the process runs even if its Node does not exist.
     if (isMemberPod(pod)) continue;
     const node = nodes.get(pod.spec.nodeName ?? '');
     if (isTerminating(pod) && node !== undefined && isOutOfService(node)) add(pod);

@@ -3,7 +3,7 @@
  * objects; this controller reduces it after objects were deleted, have shrunk or have left a scope.
  * Reads: resourcequotas, pods (cache); what a quota counts (live). Writes: resourcequotas/status.
  * Invariants
- *   RQ-1  the usage is counted from lists that are newer than the quota's version that is updated, so that no usage added meanwhile is lost
+ *   RQ-1  objects are listed and counted after the quota is read, so that the status update loses no usage that was added meanwhile
  */
 import {
   addLists,
@@ -135,8 +135,8 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
   }
 
   /**
-   * Finds the resources that the names in a quota refer to. `unserved` has the object counts that match no resource, and `unknown` has the
-   * names that may belong to a group whose discovery failed.
+   * Finds the API resources that a quota's resource names refer to. In the result, `unserved` lists the `count/…` names that match no API
+   * resource, and `unknown` lists the names that could not be resolved because discovery of their group failed.
    */
   async function resolve(names: readonly string[]) {
     const { resources, failures } = await discover(client);

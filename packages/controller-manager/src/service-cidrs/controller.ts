@@ -8,7 +8,7 @@ import { onAny } from '../shared/watching.ts';
 import { ifThere, patchSeen } from '../shared/writes.ts';
 
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
-/** API servers may assign addresses of a range until they have observed its deletion. */
+/** How long the deletion of a range is delayed, because API servers may assign its addresses until they have observed the deletion. */
 const DELETION_GRACE_MS = 10_000;
 const READY = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' };
 const IN_USE = {

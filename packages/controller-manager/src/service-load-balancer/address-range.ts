@@ -42,8 +42,8 @@ export class AddressRange {
 }
 
 /**
- * A range at the end of this machine's network. It is unlikely to be in use, because the container engine assigns addresses from the
- * beginning.
+ * Returns an address range at the end of this machine's subnet. The range is unlikely to be in use, because the container engine assigns
+ * addresses from the start of the subnet.
  */
 export function endOfOwnNetwork(
   interfaces: Readonly<
@@ -64,7 +64,7 @@ export function endOfOwnNetwork(
   return `${text(last - 54n)}-${text(last - 5n)}`;
 }
 
-/** Used to skip the pod bridge, which a node has in addition to its own network. */
+/** Whether an interface's address is in the network `text`. Used to skip the node's pod bridge when looking for the node's own network. */
 function isWithin(cidr: string | null, text: string): boolean {
   const network = parseNetwork(text);
   const address = parseIp(cidr?.split('/')[0] ?? '');

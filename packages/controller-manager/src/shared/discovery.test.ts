@@ -42,7 +42,7 @@ const collector = (deps: ControllerDeps, signal: AbortSignal) => [garbageCollect
 test('K3 a dependent stays while its owner moves to another version, and is collected with the owner', async (t) => {
   const { client, quiet, pass } = await start(t, collector);
   client.replaceServed(Old, OldBeta);
-  // The second owner does not exist, so the collector looks up both before it has seen the new version.
+  // Add a second owner that does not exist. This makes the collector look up both owners before it has discovered the new version.
   const missing = { apiVersion: 'v1', kind: 'ConfigMap', name: 'missing', uid: 'uid-missing' };
   client.seed(ConfigMap, { metadata: { ...a, ownerReferences: [...ownerReferences, missing] } });
   await quiet();

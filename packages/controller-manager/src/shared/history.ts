@@ -110,7 +110,7 @@ export function planHistory(
   const equal = sorted.filter((revision) => semanticEqual(revision.data, data));
   const found = equal.findLast(hasPods) ?? equal.at(-1);
   const next = (newest?.revision ?? 0) + 1;
-  // Two revisions can have the same number if the cache lacked the first when the second was created.
+  // Two revisions can have the same number if the first was not in the cache yet when the second was created.
   const isNewest = found === newest && found?.revision !== sorted.at(-2)?.revision;
   if (found !== undefined) return isNewest ? { found } : { found, renumber: next };
   const hash = hashOf(template, owner.status?.collisionCount);

@@ -5,8 +5,8 @@ import type { CachedPod } from './pods.ts';
 import { ifThere } from './writes.ts';
 
 /**
- * Sets one condition of exactly this pod (by uid). Conditions of other types stay as they are on the server, so that several controllers
- * can write conditions of one pod without conflicts.
+ * Sets one condition of a pod, with the pod's uid as a precondition. Conditions of other types are left unchanged, so that several
+ * controllers can write conditions of the same pod without conflicts.
  */
 export async function setPodCondition(
   client: KubeClient,
@@ -25,7 +25,10 @@ export async function setPodCondition(
   await client.patch(Pod, refOf(pod), patch, { type: 'strategic', subresource: 'status' });
 }
 
-/** Marks exactly this pod as the target of a disruption, so that Jobs and people can tell why it ended, and deletes it. */
+/**
+ * Sets the pod's `DisruptionTarget` condition, which tells Jobs and users why the pod was terminated, and then deletes the pod. Both
+ * requests have the pod's uid as a precondition.
+ */
 export async function evictPod(
   client: KubeClient,
   pod: CachedPod,

@@ -5,9 +5,9 @@ const PODS_MIN = 200;
 const PODS_PER_MS = 20;
 
 /**
- * The result of a pass over this many pods or nodes. Every change to one of them triggers another pass over all of them, so the
- * total work would be quadratic. To avoid that, the key is throttled in proportion to the count (half a second for 10,000 pods), and
- * the next pass handles many changes at once.
+ * Returns a reconcile result that throttles the key in proportion to `podCount`, the number of pods or nodes in the pass (half a second for
+ * 10,000). Each change to one of them triggers a pass over all of them, so without throttling the total work would be quadratic. With
+ * throttling, the next pass handles many changes at once.
  */
 export function restAfter(podCount: number, requeueAfterMs?: number): Result {
   return {

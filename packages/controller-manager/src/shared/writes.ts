@@ -31,8 +31,8 @@ export function patchSeen<T extends KubeObject>(
 }
 
 /**
- * Deletes an object in exactly this version. If it has changed, the request fails (Conflict) and the caller has to decide again. Returns
- * false if the object was gone.
+ * Deletes an object with its uid and resourceVersion as preconditions. Throws Conflict if the object has changed, so that the caller can
+ * decide again. Returns false if the object was already gone.
  */
 export async function deleteSeen<T extends KubeObject>(
   client: KubeClient,

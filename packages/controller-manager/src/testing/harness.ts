@@ -148,7 +148,7 @@ export async function startHarness(
   for (let more = 1; more < (options.leaders ?? 1); more++) await startProcess();
 
   const quiet = async (): Promise<void> => {
-    // The queues run on promises and immediates. After several rounds without a request, the controllers are considered idle.
+    // The work queues are driven by promises and `setImmediate`. The controllers count as idle after several rounds without a request.
     for (let still = 0; still < QUIET_ROUNDS; ) {
       const before = client.actions.length;
       await clock.advance(0);

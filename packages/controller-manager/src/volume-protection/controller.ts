@@ -68,7 +68,10 @@ export function volumeProtectionController({ client, informers }: ControllerDeps
   };
 }
 
-/** Protects a class that a claim or volume uses or is switching to. Unlike the other two, this controller also adds its finalizer. */
+/**
+ * Blocks the deletion of a VolumeAttributesClass that a claim or volume uses or is switching to. Unlike the protection controllers for
+ * claims and volumes, this one adds its finalizer itself.
+ */
 export function attributesClassProtectionController({ client, informers }: ControllerDeps): ControllerSpec {
   const classes = informers.of(VolumeAttributesClass);
   const claims = informers.of(PersistentVolumeClaim);

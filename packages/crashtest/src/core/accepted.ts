@@ -3,18 +3,21 @@
 import { type Finding, keyOfSymptom, leading, OUTPUT, summaryOf } from './findings.ts';
 import type { Symptom } from './symptom.ts';
 
-/** The fault is not part of the id, because the budget and the shard decide which of several trials shows a bug first. */
+/**
+ * Returns the id of a symptom. The id does not include the fault, because which trial exposes a bug first depends on the time budget and
+ * the shard.
+ */
 function idOf(symptom: Symptom): string {
   const [message = '', output = ''] = symptom.message.split(OUTPUT);
   const isNamed = symptom.object !== undefined || symptom.field !== undefined;
-  // Other output differs between runs, but a panic's text tells two crashes apart.
+  // Include the program's output only if it is a panic message, which distinguishes crashes. Other output varies between runs.
   const panic = /^(panic|fatal error|\w*Error):/.test(output) ? output.replace(/\w*\d\w*/g, '0') : '';
   return normalized(isNamed ? keyOfSymptom(symptom) : `${symptom.type} ${message} ${panic}`);
 }
 
 const normalized = (line: string) => line.trim().replace(/\s+/g, ' ');
 
-/** The lines that accept a finding, whichever of its trials shows it. */
+/** Returns the lines to add to the `--accepted` file for a finding. They cover the symptoms of all trials in the finding. */
 export function idsOf({ symptoms, also }: Pick<Finding, 'symptoms' | 'also'>): string[] {
   return [...new Set([symptoms, ...also.map((other) => other.symptoms)].flatMap(leading).map(idOf))];
 }
@@ -24,7 +27,7 @@ export function acceptText(finding: Finding): string {
 }
 
 export class Accepted {
-  /** The file's lines in their generalized form, so that a line also covers the same symptom at another object of the workload. */
+  /** The file's lines without object names and numbers, so that a line also matches the same symptom on another object of the workload. */
   readonly #ids: ReadonlySet<string>;
   readonly #generalize: (id: string) => string;
 
@@ -33,7 +36,10 @@ export class Accepted {
     this.#generalize = generalize;
   }
 
-  /** The symptoms that are not accepted, or none if all leading ones are. So a known bug does not hide a new one in the same trial. */
+  /**
+   * Filters out accepted symptoms, so that a known bug does not hide a new one in the same trial. Returns an empty list if all primary
+   * symptoms (see `leading`) are accepted.
+   */
   without(symptoms: readonly Symptom[]): Symptom[] {
     const isNew = (symptom: Symptom) => !this.#ids.has(this.#generalize(idOf(symptom)));
     return leading(symptoms).some(isNew) ? symptoms.filter(isNew) : [];

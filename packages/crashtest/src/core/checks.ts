@@ -1,4 +1,4 @@
-/** Compares a trial with the undisturbed runs. */
+/** Compares a trial with the baseline runs, in which no fault was injected. */
 import { conditionSymptoms } from './conditions.ts';
 import { fieldsOf, type Ignores, relevantFields } from './fields.ts';
 import { generalizing, learnNaming, type Naming } from './names.ts';
@@ -54,8 +54,8 @@ export function compare(baseline: Baseline, run: Run): Symptom[] {
 }
 
 /**
- * Compares a run whose workload did not finish. Its final state means little, so this only looks at what happened before the first missing
- * step.
+ * Compares a run whose workload did not finish with the baseline runs. The final state of such a run is not meaningful, so only the changes
+ * before the first missing workload step are compared.
  */
 export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
   const { outcomes } = baseline;
@@ -78,7 +78,10 @@ export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
   return [...new Map([...omissions, ...others].map((each) => [each.message, each])).values()];
 }
 
-/** Whether the trial reached the values of an update in other steps. How an operator batches its updates depends on timing. */
+/**
+ * Whether the trial wrote the same values as a baseline update, possibly spread over other updates. This is acceptable, because how an
+ * operator batches its updates depends on timing.
+ */
 function isMadeUpFor({ moment, change }: Step, trial: Outcome, ignores: Ignores): boolean {
   if (moment.action !== 'update') return false;
   const [paths, wanted] = [relevantFields(change, ignores), fieldsOf([change.object], ignores)];
@@ -156,7 +159,10 @@ function churn(outcomes: readonly Outcome[], trial: Outcome, object: string): Sy
   return { type: 'recreated', object, expected: String(expected), actual: String(actual), message };
 }
 
-/** If a value varies between undisturbed runs, only its presence is compared, unless that varies too. */
+/**
+ * Compares an object's fields with the baseline runs. If a field's value varies between those runs, only its presence is checked. If its
+ * presence varies too, the field is ignored.
+ */
 function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom[] {
   const [usual, fields] = [outcomes.map((outcome) => outcome.fields(object)), trial.fields(object)];
   const paths = new Set([...(usual[0]?.keys() ?? []), ...fields.keys()]);

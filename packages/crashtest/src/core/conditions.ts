@@ -1,4 +1,4 @@
-/** Finds conditions that change in a way that no undisturbed run shows, even if they end with the usual status. */
+/** Finds condition transitions that occur in no baseline run, even if the condition's final status is correct. */
 import type { KubeObject } from '@kubelab/api';
 import type { Ignores } from './fields.ts';
 import type { Outcome, Step } from './outcome.ts';
@@ -63,7 +63,7 @@ function statusesOf(object: KubeObject): Map<string, string> {
   );
 }
 
-/** One history for each object that has had this id. */
+/** Returns the transitions of one condition type. An object that was deleted and recreated has a separate history for each uid. */
 function historiesOf(steps: readonly Step[], type: string): Transition[][] {
   return [...Map.groupBy(steps, ({ change }) => change.object.metadata.uid).values()].map((own) => {
     const all = own.map((step) => ({ status: statusesOf(step.change.object).get(type) ?? ABSENT, step }));
@@ -72,8 +72,8 @@ function historiesOf(steps: readonly Step[], type: string): Transition[][] {
 }
 
 /**
- * The places where a condition leaves a status and returns to it, although the spec has stayed the same. The progress that follows a new
- * spec does not count, because a fast run may skip it.
+ * Finds flapping: a condition changes its status and changes back while the spec stays the same. Transitions after a spec change are
+ * ignored, because a fast run may skip them.
  */
 function flapsOf(history: readonly Transition[]): Transition[][] {
   const generationOf = ({ step }: Transition) => step.change.object.metadata.generation;

@@ -1,4 +1,4 @@
-/** Shows a run with symptoms next to an undisturbed one: the objects, and the operator's requests around the fault. */
+/** Formats a failing run and a baseline run side by side: their objects, and the operator's requests around the time of the fault. */
 import { yamlLibrary } from '@kubelab/api/server';
 import { Cleaner } from '@kubelab/inspect/recording';
 import type { Baseline } from './checks.ts';
@@ -73,7 +73,7 @@ function yamlOf(outcome: Outcome, id: string, cleaner: Cleaner): string[] {
     });
 }
 
-/** Consecutive lists, as at the operator's start, share one line. So do consecutive requests that look the same. */
+/** Formats the operator's requests. Consecutive list requests (as at startup) are merged into one line, and so are repeated requests. */
 function requestLines(outcome: Outcome): string[] {
   const { requests = [], faultMs = Infinity } = outcome.run;
   const lines: string[] = [];

@@ -4,7 +4,7 @@ import { type Fault, faultText } from './faults/index.ts';
 import { keyOfMoment } from './run.ts';
 import type { Symptom } from './symptom.ts';
 
-/** What one run with symptoms leaves behind for the report. */
+/** The data that is kept for the report from a run with symptoms. */
 export interface Evidence {
   /** The objects and the operator's requests, next to those of an undisturbed run. */
   readonly comparison: string;
@@ -19,7 +19,7 @@ export interface Evidence {
 
 export interface Finding {
   readonly fault: Fault;
-  /** The first one is the main symptom. */
+  /** The symptoms, with the main one first. */
   readonly symptoms: readonly Symptom[];
   /** Other trials that appear to have the same cause. */
   readonly also: Pick<Finding, 'fault' | 'symptoms'>[];
@@ -28,11 +28,14 @@ export interface Finding {
   readonly evidence: Evidence;
   /** The result of the same trial on real Kubernetes, if that was requested. */
   upstream?: 'confirmed' | 'not confirmed';
-  /** Where its files were written. */
+  /** The folder to which the finding's files were written. */
   folder?: string;
 }
 
-/** Lower numbers come first in a report. An exit explains whatever follows it, and a failed command says least about the cause. */
+/**
+ * The order of symptom types in a report, lowest first. An operator exit comes first, because it explains the other symptoms. A failed
+ * command comes last, because it says the least about the cause.
+ */
 const ORDER: Record<Symptom['type'], number> = {
   'operator-exited': 0,
   missing: 1,
@@ -55,7 +58,10 @@ export function keyOfSymptom({ type, object = '', field = '' }: Symptom): string
   return `${type} ${object} ${field}`;
 }
 
-/** Whether only the wording of a status message differs. Like the message of a condition, it often tells the history and not the state. */
+/**
+ * Whether the symptom is only a difference in the text of a status message. Such messages often describe past events rather than the
+ * current state.
+ */
 function isFreeText({ type, field = '', expected = '', actual = '' }: Symptom): boolean {
   return type === 'field' && FREE_TEXT.test(field) && `${expected}${actual}`.includes(' ');
 }
@@ -66,7 +72,10 @@ export function significant(symptoms: readonly Symptom[]): Symptom[] {
   return symptoms.every(isFreeText) ? [] : symptoms.toSorted((a, b) => orderOf(a) - orderOf(b));
 }
 
-/** The main symptom, the others of its class, and all that concern whole objects or invariants. The rest are usually consequences. */
+/**
+ * Returns the primary symptoms: those with the same `ORDER` as the main symptom, and those about whole objects or invariants. The other
+ * symptoms are usually consequences of these.
+ */
 export function leading(symptoms: readonly Symptom[]): Symptom[] {
   const limit = Math.max(ORDER.invariant, ORDER[symptoms[0]?.type ?? 'missing']);
   return symptoms.filter((symptom) => ORDER[symptom.type] <= limit && !isFreeText(symptom));
@@ -90,7 +99,10 @@ export function except(symptoms: readonly Symptom[], others: readonly Symptom[])
   return symptoms.filter((symptom) => !keys.has(keyOfSymptom(symptom)));
 }
 
-/** The first one with the same cause: with the same main symptom, or with a shared symptom at the same change. */
+/**
+ * Returns the first finding that appears to have the same cause. Either its main symptom is the same, or its fault was injected at the same
+ * change and it has a symptom in common.
+ */
 export function sameCause<T extends Pick<Finding, 'fault' | 'symptoms'>>(
   findings: readonly T[],
   { fault, symptoms }: Pick<Finding, 'fault' | 'symptoms'>,
@@ -105,7 +117,10 @@ export function sameCause<T extends Pick<Finding, 'fault' | 'symptoms'>>(
   });
 }
 
-/** The change at which a watch begins to lag may have nothing to do with the bug, so the write that the stale cache caused is named. */
+/**
+ * Describes the fault of a finding. For a lagging watch, it names the write that failed because of the stale cache, since the change at
+ * which the lag began may be unrelated to the bug.
+ */
 export function causeOf({ fault, evidence }: Pick<Finding, 'fault' | 'evidence'>): string {
   const stale = evidence.failedWrites.find(({ resource }) => resource === fault.at.resource);
   if (fault.type !== 'lag' || stale === undefined) return faultText(fault);

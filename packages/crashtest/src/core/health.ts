@@ -1,4 +1,7 @@
-/** Recognizes an operator that fails even without faults. Its trials say little, because it never reaches the rest of its code. */
+/**
+ * Detects an operator that fails even without injected faults. Trials prove little in that case, because they do not reach the code after
+ * the failure.
+ */
 import { withoutColours } from '@kubelab/inspect/plain-text';
 import type { Baseline } from './checks.ts';
 import { requestText } from './evidence.ts';

@@ -2,9 +2,9 @@
 import type { KubeObject } from '@kubelab/api';
 import { actionOf, type Change, changedFields, type Moment, type Run, signatureOf } from './run.ts';
 
-/** What the undisturbed runs show about names. */
+/** Which object names are stable and which are random, as learned from the baseline runs. */
 export interface Naming {
-  /** `Kind/name` of the objects that several runs had. */
+  /** The `Kind/name` of each object that appeared in more than one run. */
   readonly stable: ReadonlySet<string>;
   /** The kinds for which a client makes up random names, without `generateName`. */
   readonly randomKinds: ReadonlySet<string>;

@@ -1,4 +1,4 @@
-/** A run in terms that can be compared with other runs. */
+/** A normalized view of a run, which can be compared with other runs. */
 import type { KubeObject } from '@kubelab/api';
 import { type Fields, fieldsOf, type Ignores } from './fields.ts';
 import { Names, type Naming } from './names.ts';
@@ -11,7 +11,7 @@ export interface Step {
   readonly write: Write | undefined;
 }
 
-/** Built-in controllers derive these from other objects, without an owner reference. */
+/** Kinds whose objects built-in controllers derive from other objects without setting an owner reference. */
 const DERIVED_KINDS = /^(Endpoints|PersistentVolume(Claim)?|Node|IPAddress)$/;
 /** Built-in controllers add these to every namespace. */
 const NAMESPACE_DEFAULTS = new Set(['ServiceAccount default', 'ConfigMap kube-root-ca.crt']);
@@ -95,7 +95,7 @@ export class Outcome {
     return fields;
   }
 
-  /** How often an object with this id was created or deleted, excluding short-lived objects that no operator can avoid creating. */
+  /** Counts how often an object with this id was created or deleted. Short-lived objects that any operator would create are excluded. */
   times(id: string, action: 'create' | 'delete'): number {
     const steps = this.stepsOf(id);
     const unavoidable = new Set(

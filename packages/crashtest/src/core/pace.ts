@@ -1,4 +1,4 @@
-/** How long to wait for this operator, learned from its undisturbed runs. */
+/** Timings that determine how long to wait for this operator, measured in its baseline runs. */
 import { type Ignores, relevantFields } from './fields.ts';
 import { actionOf, type Change, type Run } from './run.ts';
 

@@ -30,7 +30,10 @@ const PENALTY = {
   update: 1,
   /** No other write follows, so an interruption leaves nothing half done. */
   lastWrite: 2,
-  /** Breaks ties in favor of the first of two objects of one kind, because an operator often checks for only that one. */
+  /**
+   * Added unless the operator's next write creates another object of the same kind. A fault between two such writes is tried first, because
+   * an operator often checks only whether the first object exists.
+   */
   singleObject: 0.5,
   /** The change precedes the workload, like the creation of a leader's lock or a metrics Service. */
   startup: 4,
@@ -93,7 +96,10 @@ export function planTrials(baseline: Baseline, shard: Shard = { index: 1, count:
   return { faults: spread(own, steps), size: all.length, steps, notes: [...notes.values()] };
 }
 
-/** A trial that is planned for a whole run is the same trial even if that run ended with another step. */
+/**
+ * Returns the key that identifies a trial across runs. For fault types that are planned from a whole run (`inRun`), the key omits the
+ * change, because runs may end with different steps.
+ */
 function identityOf(fault: Fault, change: string): string {
   const type = faultType(fault.type);
   return `${fault.type} ${type.inRun === undefined ? change : (type.variantOf?.(fault) ?? '')}`;
@@ -118,8 +124,8 @@ function merged(
 }
 
 /**
- * PLAN-1: a trial's shard depends on nothing but that trial, because each CI job makes its own plan. It also does not depend on what varies
- * between jobs: how an object's updates are batched and counted, and hashes in its name.
+ * PLAN-1: computes a trial's shard from that trial alone, because each CI job builds its own plan. Details that vary between jobs are
+ * ignored: how an object's updates are batched and counted, and hashes in the object's name.
  */
 function shardOf(fault: Fault, count: number): number {
   const { action, object } = fault.at;
@@ -140,7 +146,10 @@ function workloadSteps({ steps, run }: Outcome): [string, string][] {
   });
 }
 
-/** Orders the trials by rank, but each choice makes other trials of the same type or at the same step less attractive. */
+/**
+ * Orders the trials by rank. For variety, each selected trial lowers the priority of the remaining trials with the same fault type or
+ * workload step.
+ */
 function spread(candidates: readonly Candidate<Fault>[], steps: Plan['steps']): Fault[] {
   const counts = new Map<string, number>();
   const groupsOf = (fault: Fault) => [fault.type, steps.get(fault) ?? STARTUP];
@@ -159,7 +168,7 @@ function spread(candidates: readonly Candidate<Fault>[], steps: Plan['steps']): 
   });
 }
 
-/** A step in an undisturbed run. `reads` are the operator's reads in all such runs. */
+/** A step in a baseline run. `reads` holds the operator's reads from all baseline runs. */
 interface Place {
   readonly outcome: Outcome;
   readonly step: Step;

@@ -11,7 +11,7 @@ export interface Subject {
   readonly manifests?:
     | {
         readonly sources: readonly string[];
-        /** The text of the source `-`. */
+        /** The manifests that were read from standard input, if one of the sources is `-`. */
         readonly stdin?: string | undefined;
         readonly deployment?: string | undefined;
         readonly hostNetwork?: boolean | undefined;

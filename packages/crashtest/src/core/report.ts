@@ -20,7 +20,7 @@ export interface TrialResult {
   /** The number of the finding, or of the intermittent symptom, from 1. */
   finding?: number | undefined;
   intermittent?: number;
-  /** The main symptom. A trial that passed has one if only a status message differed. */
+  /** The main symptom. For a trial that passed, this is set if a status message was the only difference. */
   detail?: string | undefined;
   /** Only in a replay. */
   attempts?: { failed: number; passed: number; withoutVerdict: number };
@@ -90,7 +90,7 @@ export function findingText(finding: Finding): string {
 const withResult = ({ trials }: Report, wanted: string) => trials.filter(({ result }) => result === wanted);
 const triedCount = (report: Report) => report.trials.length - withResult(report, 'not-tried').length;
 
-/** Scripts read the first sentence, so later ones are only appended. */
+/** Formats the summary line. Scripts parse its first sentence, so add any new information after that sentence. */
 function verdictLine(report: Report): string {
   const { findings, intermittent, trials, plan, shard, durationMs } = report;
   const [tried, accepted] = [triedCount(report), withResult(report, 'accepted').length];

@@ -61,7 +61,10 @@ export interface Run {
 /** `delete` starts a deletion. If finalizers or a grace period delay it, `finalize` completes it. */
 export type Action = 'create' | 'update' | 'delete' | 'finalize';
 
-/** Identifies a change across runs. The order of changes varies between runs, so a change is only numbered among identical ones. */
+/**
+ * Identifies a change across runs. The overall order of changes varies between runs, so a change is identified by its properties and by its
+ * position among identical changes.
+ */
 export interface Moment {
   readonly action: Action;
   readonly resource: string;
@@ -69,7 +72,7 @@ export interface Moment {
   readonly object: string;
   /** For an update, the changed fields. */
   readonly fields: string;
-  /** Counts the changes whose other properties are equal, starting at 1. */
+  /** The position of this change among the changes with the same action, object and fields, starting at 1. */
   readonly nth: number;
 }
 
@@ -112,7 +115,7 @@ export function isOwned({ metadata }: KubeObject): boolean {
   return (metadata.ownerReferences ?? []).length > 0;
 }
 
-/** The same for all moments that only differ in `nth`. */
+/** Returns a key for a moment that ignores `nth`. */
 export function signatureOf({ action, object, fields }: Omit<Moment, 'nth'>): string {
   return `${action} ${object} ${fields}`;
 }

@@ -15,7 +15,7 @@ export interface BoardInput {
   readonly widthPx: number;
   /** The number of pods on each node. */
   readonly podCounts: readonly number[];
-  /** The user's zoom: this many levels more or less detail than the automatic choice. */
+  /** The user's zoom, as an offset from the automatic level of detail. Positive values show more detail. */
   readonly zoom: number;
 }
 

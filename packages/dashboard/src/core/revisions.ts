@@ -21,7 +21,7 @@ export function withMark(marks: readonly Known[], mark: Known): Known[] {
 
 export type Guess =
   | { readonly isFound: true; readonly mark: Known }
-  /** The time of the revision `probe` has to be read next. */
+  /** Not found yet: the caller has to look up the time of the revision `probe` next. */
   | { readonly isFound: false; readonly probe: number };
 
 /**

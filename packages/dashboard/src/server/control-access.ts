@@ -4,7 +4,7 @@ import type { Api } from './api.ts';
 const REVIEW_BYTES_MAX = 8192;
 
 const EVERYTHING = { group: '*', resource: '*' } as const;
-/** The API shows the members as pods of this namespace. */
+/** The permission that is needed to see the lab's components, which the API represents as pods in kube-system. */
 const LIST_MEMBERS = { verb: 'list', group: '', resource: 'pods', namespace: 'kube-system' } as const;
 
 export type ControlAccess =

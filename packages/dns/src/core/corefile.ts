@@ -35,7 +35,7 @@ const USUAL_OPTIONS =
 
 interface Line {
   readonly words: readonly string[];
-  /** The lines in the braces that follow the words. */
+  /** The lines of the `{ … }` block that follows `words`. */
   readonly block: readonly Line[];
 }
 

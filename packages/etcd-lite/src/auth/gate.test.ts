@@ -29,7 +29,7 @@ class PlainPasswords implements Passwords {
   stop(): void {}
 }
 
-/** A member whose log is applied at once. */
+/** A fake member that applies each proposal immediately. */
 class World implements GatedMember {
   readonly machine = new StateMachine();
   readonly options = { log: silentLogger };

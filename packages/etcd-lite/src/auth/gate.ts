@@ -73,7 +73,7 @@ export class AuthGate {
     return known;
   }
 
-  /** Like `identify`, for checks that report a missing user themselves. */
+  /** Like `identify`, but returns `NOBODY` if the call has no user. For access checks that report a missing user themselves. */
   async who(call: Credentials | undefined): Promise<AuthInfo> {
     return (await this.identify(call)) ?? NOBODY;
   }

@@ -24,7 +24,7 @@ before(() => {
   writeFileSync(file('other.pub'), other.publicKey.export(PEM));
   writeFileSync(file('ec.pub'), ec.publicKey.export(PEM));
   writeFileSync(file('ed.pub'), ed.publicKey.export(PEM));
-  // The older key formats too, because etcd accepts them.
+  // Include the older key formats (PKCS#1 and SEC1), because etcd accepts them.
   writeFileSync(file('rsa.key'), rsa.privateKey.export({ type: 'pkcs1', format: 'pem' }));
   writeFileSync(file('ec.key'), ec.privateKey.export({ type: 'sec1', format: 'pem' }));
   writeFileSync(file('ed.key'), ed.privateKey.export({ type: 'pkcs8', format: 'pem' }));

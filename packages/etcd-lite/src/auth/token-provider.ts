@@ -7,7 +7,7 @@ import type { AuthInfo } from '../wire.ts';
 export interface TokenProvider {
   /** A token's prefix, to which the index of its log entry is appended. Empty if tokens do not depend on the log. */
   newPrefix(): string;
-  /** Returns the token for a user whose password was correct. `assigned` is the token as completed by the log entry. */
+  /** Returns the token for a user whose password was correct. `assigned` is the token's prefix followed by the index of its log entry. */
   issue(username: string, authRevision: number, assigned: string): Promise<string>;
   /** Returns the user of a token, or undefined if it is not valid. `authRevision` is the current auth revision. */
   identify(token: string, authRevision: number): Promise<AuthInfo | undefined>;

@@ -88,7 +88,7 @@ describe('bbolt files', () => {
 
   test("the start of the file has bbolt's layout", () => {
     const file = bytesOf({ key: [['a', 'b']] });
-    // Two meta pages, the freelist, and the root bucket with the only other bucket inside.
+    // Four pages: two meta pages, the freelist, and the root bucket, which contains the `key` bucket inline.
     assert.equal(file.length, 4 * PAGE_BYTES);
     assert.equal(
       file.subarray(0, 32).toString('hex'),

@@ -32,7 +32,7 @@ interface Element extends DatabaseEntry {
   readonly child: number;
 }
 
-/** The root of a bucket: a page of its own, or one that is inline in the bucket's entry on page `parent`. */
+/** The location of a bucket's root page. If `inline` is set, the root is stored inside the bucket's entry in its parent page. */
 type BucketRoot = { readonly page: number; readonly inline?: Buffer };
 
 /** A branch has at least two children, so a deeper tree would need more pages than a file can have. */

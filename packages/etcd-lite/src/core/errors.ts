@@ -35,7 +35,7 @@ const TABLE = {
   unhealthy: [StatusCode.UNAVAILABLE, 'unhealthy cluster'],
   memberExists: [StatusCode.FAILED_PRECONDITION, 'member ID already exist'],
   peerUrlExists: [StatusCode.FAILED_PRECONDITION, 'Peer URLs already exists'],
-  // etcd has a code for this error too, but answers with UNKNOWN by mistake (`toGRPCErrorMap` names the client's error).
+  // etcd defines a code for this error, but returns UNKNOWN by mistake, because `toGRPCErrorMap` lists the client's error value.
   notEnoughStarted: [StatusCode.UNKNOWN, 're-configuration failed due to not enough started members'],
   memberBadUrls: [StatusCode.INVALID_ARGUMENT, 'given member URLs are invalid'],
   memberNotFound: [StatusCode.NOT_FOUND, 'member not found'],

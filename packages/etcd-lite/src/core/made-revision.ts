@@ -6,9 +6,9 @@ import type { MvccStore } from './mvcc/mvcc-store.ts';
 import type { RangeSource } from './mvcc/range.ts';
 
 /**
- * Returns a function that maps a transaction in the log to the revision that it created (`since` or later), so that the store does not have
- * to record this for each write. It only handles Kubernetes' transactions, which first compare the revision of the key that they write. If
- * several log entries map to the same revision, the first one created it and the others failed.
+ * Returns a function that finds the revision (`since` or later) that a transaction in the Raft log created, so that the store does not have
+ * to record this for each write. It only handles transactions as Kubernetes sends them, whose first comparison checks the revision of the
+ * written key. If several log entries map to the same revision, the first one created it and the others failed.
  */
 export function revisionFinder(store: MvccStore, since: number): (txn: TxnRequest) => number | undefined {
   const { log, start } = store.changesSince(Math.max(since, store.compactRevision + 1));

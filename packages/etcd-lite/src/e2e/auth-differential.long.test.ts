@@ -8,7 +8,7 @@ import { MAIN } from '../testing/processes.ts';
 import { type Headers, RawClient, type Service } from '../testing/raw-client.ts';
 import { isInstalled } from '../testing/targets.ts';
 
-/** Runs the same random changes of users, and the same random reads and writes by them, on etcd and on etcd-lite. */
+/** Runs the same random sequence on etcd and on etcd-lite: changes to users, and reads and writes as those users. */
 const SEED = Number(process.env['SEED'] ?? 1);
 const REQUESTS = Number(process.env['REQUESTS'] ?? 800);
 const skip = isInstalled('etcd') ? false : 'no etcd here';
@@ -64,7 +64,7 @@ interface Asked {
 
 const USERS = ['u0', 'u1', 'u2', 'nobody'];
 const ROLES = ['r0', 'r1', 'r2'];
-/** Only one range for each key, because releases of etcd treat several ranges of one key differently. */
+/** No two ranges start at the same key, because etcd releases differ in how they handle that. */
 const RANGES: readonly (readonly [string, string])[] = [
   ['a', ''],
   ['b', 'd'],

@@ -14,7 +14,7 @@ for (const target of targets) {
     });
     after(() => store.stop());
 
-    /** Returns etcdctl's output on both streams, whether it succeeds or not, without its log. */
+    /** Runs etcdctl and returns its stdout and stderr without the JSON log lines, even if the command fails. */
     function etcdctl(args: string, input = ''): Promise<string> {
       const env = { ...process.env, ETCDCTL_API: '3' };
       const endpoint = (store.endpoints[0] ?? '').replace('http://', '');

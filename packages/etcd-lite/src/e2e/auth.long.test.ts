@@ -24,7 +24,7 @@ const TOO_LONG = 'UNKNOWN bcrypt: password length exceeds 72 bytes';
 const FUTURE = 'OUT_OF_RANGE etcdserver: mvcc: required revision is a future revision';
 const PUT_W = { requestPut: { key: b('w2') } };
 const SHOW_W = { requestPut: { key: b('w2'), prevKv: true } };
-/** A transaction that writes w… if a comparison with r… holds. */
+/** A transaction that compares the key `r1` and, on success, writes a key that starts with `w`. */
 const IF_R = { compare: [{ key: b('r1'), target: 1, createRevision: 99 }], success: [PUT_W] };
 
 interface Case {

@@ -5,14 +5,14 @@ import type { EtcdClient } from '@kubelab/rpc/client';
 import { bytesOf, prefixEnd, textOf } from '@kubelab/rpc/etcd';
 import { ProcessCluster } from '../testing/processes.ts';
 
-/** Limit for the time from the leader's death to the next write, the most important property of the store. */
+/** The maximum time from the leader's failure to the next successful write. This is etcd-lite's most important property. */
 const RESUME_MS_MAX = 2000;
 
 describe('failover in a cluster of three processes', () => {
   let cluster: ProcessCluster;
   let client: EtcdClient;
   before(async () => {
-    // Few entries between snapshots, so that a restarted member needs one.
+    // Use a low snapshot count, so that a restarted member has to catch up from a snapshot.
     cluster = await ProcessCluster.start(3, ['--snapshot-count=200']);
     client = cluster.client();
     await cluster.whole();

@@ -29,7 +29,7 @@ function answerLines(text: string): string[] {
   return text.split(/\n+/).filter((line) => line !== '' && !line.startsWith('{"level":"warn"'));
 }
 
-/** Returns etcdctl's output at each step of a growing cluster, for the installed etcd or for etcd-lite. */
+/** Adds members to a cluster one by one, and returns etcdctl's output for each step. `program` selects etcd or etcd-lite. */
 async function story(program: Program): Promise<string[]> {
   const cluster = await GrowingCluster.create(program);
   const told: string[] = [];

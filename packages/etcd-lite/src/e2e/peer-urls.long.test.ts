@@ -32,7 +32,7 @@ for (const [what, program] of PROGRAMS) {
       cluster.start(name, NAMES);
       await cluster.serves(name);
     };
-    /** Checks that the cluster needs this member for a quorum while another one is down. */
+    /** Checks that m3 takes part in the quorum: the cluster must keep serving while m2 is down. */
     const isNeeded = async (): Promise<void> => {
       await cluster.end('m2');
       await cluster.serves('m1');
@@ -53,7 +53,7 @@ for (const [what, program] of PROGRAMS) {
     });
 
     test('is reachable at the new URL before the member update, which can follow later', async () => {
-      // The original flag, which a member with data ignores.
+      // Keep the original --initial-cluster flag. A member that already has data ignores it.
       const flag = cluster.initialCluster(...NAMES);
       await cluster.move('m3');
       await cluster.end('m3', 'SIGTERM');

@@ -130,7 +130,7 @@ describe('watches receive the same responses as from etcd', { skip }, () => {
         await sendBoth({ createRequest: { ...watch, watchId: id } });
       }
       if (i % 97 === 96) {
-        // etcd reads the history for watches ten times a second, so it needs this time to send everything.
+        // Wait for all events before compacting, because etcd only catches up its watches every 100 ms.
         await settle(ids);
         compacted = revision - 20;
         await writeBoth((client) => client.compact({ revision: compacted }));

@@ -105,7 +105,7 @@ const NO_DISCOVERY = {
   why: 'there is no discovery; list all members in --initial-cluster',
 } as const;
 
-/** Unsupported settings. They are rejected unless they have the value given here. */
+/** Unsupported flags. Each one is rejected unless it is set to its `harmless` value. */
 export const REFUSED: Readonly<
   Record<string, { readonly type: FlagType; readonly harmless: string; readonly why: string }>
 > = {

@@ -10,7 +10,7 @@ export interface Probed {
   readonly isLearner: boolean;
   /** Alarms raised anywhere in the cluster. */
   readonly alarms: readonly number[];
-  /** Resolves when a read could be answered; rejects with the reason if not. */
+  /** Performs a test read. Rejects with the reason if the member cannot serve reads. */
   read(options: { readonly serializable: boolean }): Promise<void>;
 }
 

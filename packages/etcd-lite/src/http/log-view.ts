@@ -8,7 +8,7 @@ import { type HttpHandler, onlyGet } from './message.ts';
 /** Number of log entries shown. */
 const ENTRIES_MAX = 30;
 const KEYS_MAX = 10;
-/** This limits the search, because it blocks other requests. */
+/** The maximum number of log entries to search, because the search blocks other requests. */
 const SEARCHED_ENTRIES_MAX = 10_000;
 /** Not every entry creates a revision, so the search covers twice as many entries as revisions, plus this many. */
 const SPARE_ENTRIES = 500;

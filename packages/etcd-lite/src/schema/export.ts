@@ -38,7 +38,7 @@ type Entries = [key: Uint8Array, value: Uint8Array][];
 
 /**
  * Exports the state as the buckets of etcd's database. It captures the state when the generator starts, although the store may change
- * afterwards. Small parts are copied immediately. The versions of keys never change, so only their order takes memory.
+ * afterwards. Small buckets are copied immediately. Key versions are immutable, so only a sorted list of references to them is kept.
  * Invariants
  *   SNAP-1  a snapshot is the state after exactly one log entry: all of it, and nothing later
  */

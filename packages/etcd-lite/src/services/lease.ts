@@ -42,7 +42,7 @@ export function leaseService(member: Member) {
     return withHeader(member, await auth.propose({ leaseRevoke: request }, call));
   }
 
-  /** The header is taken before the renewal. */
+  /** Renews a lease. The response header reflects the state before the renewal. */
   async function keepAlive(ID: LeaseId, call?: Credentials): Promise<Init<LeaseKeepAliveResponse>> {
     const before = header(member);
     // Keeping a lease alive requires the permission to write its keys.
@@ -62,7 +62,7 @@ export function leaseService(member: Member) {
     return answer;
   }
 
-  /** Also called by other members, which then authorize their caller themselves. */
+  /** Gets a lease's remaining time from the leader, without an access check. A member that forwards this request checks access itself. */
   async function askTimeToLive(request: LeaseTimeToLiveRequest): Promise<Init<LeaseTimeToLiveResponse>> {
     if (!member.leadership.isLeader) {
       const answer = await askLeader<LeaseTimeToLiveResponse>('LeaseTimeToLive', request);

@@ -62,7 +62,7 @@ export function maintenanceService(member: Member) {
     };
   }
 
-  /** Each checkpoint frees the space of data that is no longer needed, so this writes one now. Requests are served in the meantime. */
+  /** Defragments by writing a checkpoint, which frees the space of data that is no longer needed. Requests are served in the meantime. */
   async function defragment(): Promise<Init<DefragmentResponse>> {
     const before = member.diskBytes;
     await member.checkpoint();

@@ -10,7 +10,7 @@ export interface AutoCompactionOptions {
   readonly isLeader: () => boolean;
   /** Returns the store's revision. */
   readonly revision: () => number;
-  /** Resolves when it is done; rejects with etcd's error. */
+  /** Compacts the store up to `revision`. Rejects with etcd's error on failure. */
   readonly compact: (revision: number) => Promise<unknown>;
 }
 

@@ -10,7 +10,7 @@ import { parseInitialCluster } from './membership/initial-cluster.ts';
 
 const cluster = parseInitialCluster(['a=http://a:2380', 'b=http://b:2380', 'c=http://c:2380'], 'b', 'token');
 
-/** The files of a restore for this many members, in which etcd has applied the log up to `applied`. */
+/** Creates the files that a snapshot restore writes for `memberCount` members. `applied` is the index of the last applied log entry. */
 function restoredFor(memberCount: number, applied = memberCount) {
   const meta = bucketOf(BUCKETS.meta, [[Buffer.from(META_KEYS.consistentIndex), uint64(applied)]]);
   const planning = planDatabase([bucketOf(BUCKETS.key, []), meta]);

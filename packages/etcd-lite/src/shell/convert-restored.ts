@@ -40,7 +40,7 @@ export async function convertRestored(options: ConvertOptions): Promise<void> {
     const state = await importState(database);
     for (const file of await disk.list(walFolder)) await disk.remove(join(walFolder, file));
     if ((await disk.list(folder)).includes('wal')) await disk.syncFolder(walFolder);
-    // The revision identifies the snapshot, because the restored database files differ from member to member.
+    // Identify the snapshot by its revision, because the restored database files differ from member to member.
     await writeMember({ ...options, cluster }, state, `revision ${state.store.revision}`);
     log.info('converted a restored data directory', { 'data-dir': dataDir, revision: state.store.revision });
   } finally {

@@ -36,7 +36,7 @@ export interface MemberOptions extends StartUpOptions, MembershipManagerOptions 
   readonly makePeers?: (options: PeersOptions) => PeerTransport;
 }
 
-/** One etcd member: its state, its Raft node, and the requests that wait for either. Services use only this class, and not its parts. */
+/** One etcd member: its state machine, its Raft node, and its pending requests. Services use only this class, and not its components. */
 export class Member {
   readonly options: MemberOptions;
   readonly tuning: Tuning;

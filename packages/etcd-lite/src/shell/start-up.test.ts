@@ -48,7 +48,7 @@ describe("a member's initial state", () => {
     const short = { hardState, entries: [entry(1, 1)], snapshot: undefined, identity: null };
     const { initial, isCutOff } = initialState(short, at(9, 5), first);
     assert.deepEqual([initial.log.entries, isCutOff], [[], true]);
-    // A vote of an earlier term does not belong to the checkpoint's term.
+    // The stored vote is dropped, because it was cast in an earlier term than the checkpoint's.
     assert.deepEqual(initial.hardState, { term: 5, vote: undefined, commit: 9 });
   });
 

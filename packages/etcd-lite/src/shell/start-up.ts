@@ -78,7 +78,7 @@ export class ForeignDataError extends Error {
   }
 }
 
-/** The checkpoint from which a restored member started is missing. Without it the member would start empty. */
+/** Thrown if a member was restored from a snapshot but its checkpoint is missing. Without the checkpoint it would start with no data. */
 export class RestoredStateMissingError extends Error {
   constructor(folder: string) {
     super(

@@ -41,7 +41,7 @@ export class BothStores {
     for (const store of this.stores) await store.stop();
   }
 
-  /** The responses of both to one call: first etcd's, then etcd-lite's. */
+  /** Makes the same call to both stores, and returns etcd's response followed by etcd-lite's. */
   outcomes(call: (client: EtcdClient) => Promise<unknown>): Promise<[unknown, unknown]> {
     const [theirs, ours] = this.clients;
     return Promise.all([outcome(call(theirs)), outcome(call(ours))]);

@@ -110,7 +110,10 @@ export class EtcdctlPair {
     }
   }
 
-  /** Returns both outputs, first etcd's. `keep` stores the first group of the expression under a name. */
+  /**
+   * Runs etcdctl against both stores and returns the outputs, etcd's first. `keep` saves the first capture group of a regular expression
+   * under a name, for use in later commands.
+   */
   run(words: string, input = '', keep?: readonly [name: string, find: RegExp]): Promise<[Said, Said]> {
     return inBoth(this.#sides, async (side) => {
       const running = new Running(side, this.#words(side, words));
@@ -121,7 +124,7 @@ export class EtcdctlPair {
     });
   }
 
-  /** Starts a command that keeps running. `first` matches the output that shows that it has begun. */
+  /** Starts a long-running command against both stores. If `first` is given, waits until the output matches it. */
   async begin(words: string, first?: RegExp, input = ''): Promise<RunningPair> {
     const each = this.#sides.map((side) => new Running(side, this.#words(side, words)));
     for (const running of each) running.write(input);
@@ -197,7 +200,7 @@ export class RunningPair {
     for (const running of this.#each) running.write(input);
   }
 
-  /** Whether both have printed it. */
+  /** Whether the output of both commands matches the pattern. */
   have(text: RegExp): boolean {
     return this.#each.every(({ output }) => text.test(output));
   }

@@ -39,7 +39,7 @@ export class GrowingCluster {
     return GrowingCluster.running([process.execPath, MAIN], names, ...planned);
   }
 
-  /** The same for any program. */
+  /** Starts a cluster of the given program in which the named members are running and serving. */
   static async running(
     program: Program,
     names: readonly string[],
@@ -138,7 +138,7 @@ export class GrowingCluster {
     return new Promise((resolve) => child.once('exit', resolve));
   }
 
-  /** Resolves when one of these members has logged this. The log file may lag a little behind the process. */
+  /** Resolves when the log of one of these members matches the pattern. The log file may lag a little behind the process. */
   says(names: readonly string[], pattern: RegExp): Promise<unknown> {
     const log = (name: string): string => readFileSync(join(this.folder, `${name}.log`), 'utf8');
     return eventually(`${names.join()} to log ${pattern}`, () =>

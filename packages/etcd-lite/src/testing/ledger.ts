@@ -19,7 +19,7 @@ export class Ledger {
     return this.#acknowledged.length;
   }
 
-  /** Resolves when some more writes were acknowledged. */
+  /** Resolves when more than 20 further writes have been acknowledged. */
   async waitForWrites(): Promise<void> {
     const before = this.count;
     await eventually('writes continue', () => this.count > before + 20, 20_000);

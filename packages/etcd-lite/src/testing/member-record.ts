@@ -1,6 +1,6 @@
 import type { MemberRecord } from '../core/members/replicated-members.ts';
 
-/** A voter with that id, a name and a peer URL, which has not started yet. */
+/** Returns the record of a voting member that has not started yet. Its name and peer URL are derived from `raftId`. */
 export function memberRecord(raftId: string, more: Partial<MemberRecord> = {}): MemberRecord {
   return {
     raftId,

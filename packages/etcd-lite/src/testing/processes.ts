@@ -13,7 +13,7 @@ export const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url));
 
 const TERMINATION_MESSAGES_LENGTH = 6000;
 
-/** A program that takes etcd's flags, with the arguments that come before them. */
+/** The command that runs an etcd-compatible program, followed by any arguments that must precede the etcd flags. */
 export type Program = readonly [command: string, ...before: string[]];
 
 export interface MemberProcess {

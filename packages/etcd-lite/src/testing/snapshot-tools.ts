@@ -101,7 +101,7 @@ export async function fill(client: EtcdClient): Promise<void> {
   await client.compact({ revision: header.revision - 20, physical: true });
 }
 
-/** The content of the store that must survive. */
+/** Reads the store's contents, so that a test can check that a snapshot and restore preserves them. */
 export async function contents(client: EtcdClient, endpoint: string): Promise<object> {
   const { header, kvs, count } = await client.range(EVERYTHING);
   const { hash, compactRevision } = await client.hashKv(endpoint);

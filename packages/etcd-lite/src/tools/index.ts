@@ -4,7 +4,7 @@ import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
 export interface Tool {
   /** One line for `--help`. */
   readonly summary: string;
-  /** Resolves when done; a `UsageError` ends the process with exit code 2, anything else thrown with 1. */
+  /** Runs the tool. If it throws a `UsageError`, the process exits with code 2. Any other error gives exit code 1. */
   run(argv: readonly string[]): Promise<void>;
 }
 

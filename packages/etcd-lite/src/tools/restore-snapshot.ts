@@ -28,7 +28,7 @@ export interface MemberTarget {
 export interface RestoreOptions extends MemberTarget {
   readonly snapshot: string;
   readonly skipHashCheck: boolean;
-  /** Added to the store's revision, after which all history is compacted. 0 disables both. */
+  /** The amount to add to the store's revision. All history is then compacted. With 0, the revision and the history are unchanged. */
   readonly bumpRevision: number;
 }
 

@@ -13,7 +13,7 @@ type CallerOptions = Pick<
   'clusterId' | 'raftId' | 'isRemoved' | 'incarnations' | 'onDataLossDetected' | 'onMet'
 >;
 
-/** More URLs than any member has. */
+/** The maximum number of URLs accepted from a caller. No real member has this many. */
 const URLS_MAX = 16;
 
 /** The URLs that the caller reports for itself. This member will connect to them, so invalid URLs are dropped. */

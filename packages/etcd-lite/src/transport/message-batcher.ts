@@ -115,8 +115,8 @@ function followedBy(held: Message[], message: Message): Message[] {
 }
 
 /**
- * The followers that let the leader commit soonest: those with the longest logs, as many as a majority needs besides the leader. Returns
- * all followers if there are too few, or during a joint configuration.
+ * Returns the smallest set of followers that forms a quorum with the leader, preferring those with the longest logs. Returns all followers
+ * if too few are replicating, or during a joint configuration.
  */
 export function neededForQuorum({ id, conf, progress }: Known): string[] {
   const others = conf.voters.filter((voter) => voter !== id);

@@ -20,7 +20,7 @@ export interface PeerLinkOptions {
   readonly incarnations: Incarnations;
   /** This member's current URLs, which the other members need in order to respond. */
   readonly selfUrls: () => readonly string[];
-  /** Called when another member knows an earlier incarnation of this one, which had more data. */
+  /** Called when another member reports that this member has lost data, because it knows an earlier incarnation that had more. */
   readonly onDataLossDetected: () => void;
 }
 

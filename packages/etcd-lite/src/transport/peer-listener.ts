@@ -15,7 +15,7 @@ export class PeerListener {
     return this.#member.promise;
   }
 
-  /** Called once it is known that this member has no data, so that other members can be told before it has started. */
+  /** Records that this member has no data, so that Describe requests can be answered before the member has started. */
   isFresh(clusterId: number): void {
     const nobody = { raftId: '', leader: '', members: [], removedMembers: [] };
     this.#fresh.resolve({ ...nobody, clusterId, isFresh: true, term: 0 });
@@ -32,7 +32,7 @@ export class PeerListener {
     return this.#askers.has(raftId);
   }
 
-  /** `asker` is the id of a founding member without data; empty for any other caller. */
+  /** Answers a Describe request. `asker` is the caller's id if the caller is a founding member without data, and otherwise empty. */
   async describe(asker: string): Promise<ClusterDescription> {
     if (asker !== '' && this.#opened === undefined) this.#askers.add(asker);
     if (this.#opened !== undefined) return this.#opened.describe();

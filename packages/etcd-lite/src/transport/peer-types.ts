@@ -19,7 +19,7 @@ export interface Incarnations {
 /** Requests between members that are not part of Raft. */
 export type PeerQuestion = 'LeaseRenew' | 'LeaseTimeToLive' | 'ChangeMembers' | 'HashKV';
 
-/** What a running member needs to answer the others. */
+/** The state and callbacks that a running member uses to answer requests from other members. */
 export interface PeerServiceOptions {
   readonly clusterId: string;
   /** This member's own id. */

@@ -21,7 +21,7 @@ const MESSAGE: SnapshotMessage = {
   snapshot: { metadata: METADATA },
 };
 
-/** A disk on which reading takes as long as `wait` says. */
+/** Returns a disk on which every read first awaits `wait()`. */
 function slowDisk(wait: () => Promise<unknown>): Disk {
   const disk = new MemoryDisk();
   disk.files.set('/checkpoint', Buffer.alloc(1000));

@@ -18,7 +18,7 @@ async function writeLog(entryCount: number, entryBytes: number): Promise<MemoryD
   const disk = new MemoryDisk();
   const { wal } = await Wal.open({ disk, folder: '/wal', identity, segmentBytes: SEGMENT_BYTES });
   for (let index = 1; index <= entryCount; index++) {
-    // Never zero, so that an unwritten sector can be distinguished from data.
+    // The data bytes are never zero, so that an unwritten sector can be distinguished from data.
     const data = Buffer.alloc(entryBytes, 1 + (index % 200));
     const entries = [{ index, term: 1, isConfChange: false, data }];
     await wal.append({ entries, hardState: { term: 1, vote: 'a', commit: index } });

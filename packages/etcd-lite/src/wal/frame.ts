@@ -79,7 +79,7 @@ export function frameAt(file: Buffer, offset: number, previous: number): FrameAt
   const extent = extentOf(file, offset);
   if (extent === undefined) return { type: 'damaged', why: 'the record has no valid header' };
   if (hasChangedLength(file, offset)) return { type: 'damaged', why: 'its length was changed' };
-  // No record is started after an unfinished one, so data after it means damage.
+  // The log never starts a record after an unfinished one, so any data after this record means that the file is damaged.
   if (!isZero(file, extent, file.length))
     return { type: 'damaged', why: 'another record was started after it' };
   if (extent > file.length || hasZeroSector(file, offset, extent)) return { type: 'torn' };

@@ -9,7 +9,7 @@ import { parseSegmentFile, type SegmentName, segmentFile, WalDamagedError } from
 /** The content of the log, from which the member continues. */
 export interface WalContents {
   readonly hardState: NonNullable<WalRecord['hardState']> | undefined;
-  /** Consecutive. If an index was written several times, the last write wins. */
+  /** The log entries, with consecutive indexes. If an index was written several times, the last write wins. */
   readonly entries: WireEntry[];
   /** The snapshot after which the entries begin, if the log contains one. */
   readonly snapshot: WireSnapshotMetadata | undefined;
@@ -56,7 +56,7 @@ export async function readWal(
     const isLast = i === segments.length - 1;
     if (file.length < segmentBytes)
       throw new WalDamagedError(path, file.length, 'the file is truncated here');
-    // The preceding segment was deleted or is not needed, so trust the previous checksum that the first record contains.
+    // The first record's checksum depends on the preceding segment, which was deleted or skipped. Use the value stored in its header.
     checksum ??= file.length >= 12 ? file.readUInt32LE(8) : 0;
     offset = 0;
     for (;;) {

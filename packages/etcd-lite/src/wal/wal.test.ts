@@ -35,7 +35,7 @@ async function indexes(disk: MemoryDisk, segmentBytes = SEGMENT_BYTES): Promise<
   return contents?.entries.map(({ index }) => index) ?? [];
 }
 
-/** The start and the end of the last record, found by writing the log without it and with it. */
+/** Returns the offset at which the data in the first segment ends, rounded up to a multiple of 8. */
 async function endOfData(disk: MemoryDisk): Promise<number> {
   const file = must(disk.files.get(FIRST));
   let end = file.length;

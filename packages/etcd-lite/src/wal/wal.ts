@@ -17,7 +17,7 @@ export interface WalOptions {
   readonly segmentBytes?: number;
   /** Records are written but not synced, so WAL-1 and WAL-3 only hold as long as the machine does not crash. */
   readonly skipsSync?: boolean | undefined;
-  /** The log entry of the newest checkpoint. Earlier entries are not needed. */
+  /** The log index of the newest checkpoint. Earlier entries are not needed. */
   readonly after?: number;
   /**
    * Called while the disk is full; the log tries again when the promise resolves. Without it a full disk is treated like any other failure.
@@ -185,7 +185,7 @@ export class Wal {
     return this.#file.writeSynced(at, bytes, mayBlock);
   }
 
-  /** Rewrites the whole record as soon as there is space, ignoring the first attempt. */
+  /** Handles a failed write. If the disk is full, waits for space and writes the whole record again. Other errors are rethrown. */
   async #rewrite(at: number, bytes: Uint8Array, error: unknown): Promise<void> {
     if (!isDiskFull(error)) throw error;
     await this.#waitingForRoom(() => this.#withRoom(async () => this.#writeAt(at, bytes, false)));

@@ -7,9 +7,7 @@ import { pipeline } from 'node:stream/promises';
 
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const DIGEST_FILE = /^sha256-[0-9a-f]{64}$/;
-/**
- * A repository's name such as `library/web`, as the distribution specification defines it. It cannot contain a path that leaves the folder.
- */
+/** Matches a repository name such as `library/web`, as defined by the distribution specification. A valid name cannot escape the folder. */
 const REPOSITORY = /^[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*$/;
 const REFERENCE = /^[\w][\w.-]{0,127}$/;
 
@@ -128,7 +126,10 @@ export class RegistryStore {
   }
 }
 
-/** A signature tag has the same form as the file name of a digest, so it gets a prefix that is not valid in tags. */
+/**
+ * Returns the file name for a tag or digest. A signature tag (`sha256-…`) would collide with the file name of a digest, so it gets the
+ * prefix `+`, which is not valid in tags.
+ */
 function fileName(reference: string): string {
   return DIGEST_FILE.test(reference) ? `+${reference}` : reference.replace('sha256:', 'sha256-');
 }

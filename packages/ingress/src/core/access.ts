@@ -57,7 +57,7 @@ function basicOf(
   return { realm: value(annotations, 'auth-realm') ?? 'Authentication Required', users };
 }
 
-/** The password of an `Authorization` header, and the hash of the user that it names. Undefined without a known user. */
+/** Returns the password from an `Authorization` header and the stored hash for its user. Returns undefined if the user is unknown. */
 export function credentialsOf(
   { users }: BasicAuthentication,
   header: string | undefined,

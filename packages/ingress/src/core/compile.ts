@@ -146,7 +146,10 @@ export function isOurs(
     : own.some(({ metadata }) => metadata.name === name);
 }
 
-/** A canary with its own access control is marked `isGuarded`, and gets no requests from an unprotected Ingress. */
+/**
+ * Collects the canary backends. A canary with its own access control is marked `isGuarded`, and receives no requests if the main Ingress
+ * has no access control.
+ */
 function canariesOf(ingresses: readonly DeepReadonly<Ingress>[], sources: RouteSources) {
   const found = new Map<string, Canary & { readonly isGuarded: boolean }>();
   for (const ingress of ingresses) {

@@ -112,7 +112,7 @@ export interface BasicAuthentication {
 export interface Rate {
   readonly count: number;
   readonly periodMs: number;
-  /** The number of additional requests that are allowed at once. */
+  /** The number of requests that a client may send in a burst, beyond the rate limit. */
   readonly burst: number;
 }
 

@@ -1,4 +1,4 @@
-/** A member as the control service describes it. */
+/** A node or component of the lab, as reported by the control service. */
 export interface Member {
   readonly name: string;
   readonly kind: string;
@@ -21,7 +21,7 @@ export interface StoreStatus {
 
 export type Operation = 'kill' | 'pause' | 'resume' | 'start' | 'stop' | 'cut' | 'reconnect';
 
-/** The description of each fault for the stopwatch. Operations without an entry are not faults. */
+/** The label that the recovery stopwatch shows for each fault. Operations without an entry are not faults. */
 export const FAULTS: Partial<Record<Operation | 'reset', string>> = {
   kill: 'killed',
   stop: 'stopped',

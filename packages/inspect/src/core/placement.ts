@@ -44,7 +44,7 @@ export async function askPlacement(
   return (await askPlacements(board, [pod], id))[0];
 }
 
-/** The tables that the scheduler has for these pods. They have to fit into the ConfigMap together. */
+/** Asks the scheduler for the placement tables of these pods. All of the answers must fit into one ConfigMap. */
 export async function askPlacements(
   board: QuestionBoard,
   pods: readonly string[],

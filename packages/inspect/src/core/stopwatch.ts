@@ -14,7 +14,7 @@ export interface Stage {
   readonly title: string;
   /** Time since the fault; undefined while the stage is not reached. */
   readonly tookMs?: number | undefined;
-  /** `3 of 4` while the stage is in progress. */
+  /** The progress of an unfinished stage, such as `3 of 4`. */
   readonly detail?: string | undefined;
   /** True if the stage is not needed. */
   readonly isSkipped?: boolean | undefined;

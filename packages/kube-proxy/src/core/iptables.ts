@@ -3,7 +3,7 @@ import { hostPort } from '@kubelab/component-base/ip';
 import type { ProxySettings } from './nftables.ts';
 import { distinctTargets, hostNetwork, type ServicePort, type Target } from './services.ts';
 
-/** Chains of the tables `nat` and `filter` under upstream's names, with their rules in order. */
+/** The chains of the `nat` and `filter` tables, each with its rules in order. The chains have the same names as upstream's. */
 export interface IptablesRules {
   readonly nat: ReadonlyMap<string, readonly string[]>;
   readonly filter: ReadonlyMap<string, readonly string[]>;
@@ -22,7 +22,7 @@ export const HOOKS: readonly (readonly [string, string, string])[] = [
 const MARK = '0x4000/0x4000';
 const TO_MARK = '-j KUBE-MARK-MASQ';
 
-/** The same decisions as in the nftables rules, for kernels without nftables. */
+/** Compiles Services to iptables rules that are equivalent to the nftables rules, for kernels without nftables. */
 export function compileIptables(ports: readonly ServicePort[], settings: ProxySettings): IptablesRules {
   const { clusterCidr, serviceCidr } = settings;
   const services: string[] = [];
@@ -71,7 +71,7 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
   const filter = new Map([
     [
       'KUBE-REFUSE',
-      // Drops packets that the nat table could only mark, and refuses addresses of the Service range that no Service has.
+      // Drops the packets that were marked for dropping in the nat table, and rejects traffic to unassigned addresses in the Service range.
       ['-m mark --mark 0x8000/0x8000 -j DROP', ...refused, `-d ${serviceCidr} -j REJECT`],
     ],
   ]);
@@ -104,7 +104,7 @@ function addExternal(
   ]);
 }
 
-/** Sends known clients to their endpoint and distributes the others evenly at random. */
+/** Rules that send clients with session affinity to their previous endpoint, and distribute all other clients evenly at random. */
 function spread(targets: readonly Target[], name: string, { affinitySeconds }: ServicePort): string[] {
   const chains = targets.map((target) => endpointChain(name, target));
   const sticky =
@@ -169,7 +169,7 @@ export function removeChainsScript({ nat }: IptablesRules, settings: ProxySettin
   return restoreScript(all, { nat: new Map(), filter: new Map() });
 }
 
-/** The proxy's chains in the output of `iptables-save`, which an earlier process left. */
+/** Parses the output of `iptables-save` to find the chains that an earlier kube-proxy process left behind. */
 export function ownChains(saved: string): IptablesRules {
   const tables = { nat: new Map<string, string[]>(), filter: new Map<string, string[]>() };
   let table: keyof typeof tables | undefined;

@@ -67,7 +67,7 @@ export function addressOf(network: string): string {
   return network.replace(/\/.*/, '');
 }
 
-/** A virtual server as the kernel has it. */
+/** The current state of a virtual server in the kernel. */
 export interface ListedServer {
   /** Its scheduler and affinity, as `ipvsadm` arguments. */
   readonly options: string;

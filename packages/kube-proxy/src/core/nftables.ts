@@ -141,7 +141,7 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
   ];
 }
 
-/** Masquerades marked packets, and packets that match the `itself` set. */
+/** Rules that masquerade marked packets and hairpin packets, which are those that match the set named `itself`. */
 export function postrouting(settings: ProxySettings): string[] {
   const { ip } = keywordsOf(settings);
   return [

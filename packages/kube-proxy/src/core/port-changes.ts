@@ -2,7 +2,7 @@ import { compileRules, knownRules, type PortRules, type ProxySettings } from './
 import { diffScript, type MapSpec, type RuleSet } from './ruleset.ts';
 import type { ServicePort } from './services.ts';
 
-/** The only set to which several Services may add the same element, because a pod can be an endpoint of several Services. */
+/** The name of the only set whose elements several Services can share, because a pod can be an endpoint of several Services. */
 const SHARED_SET = 'itself';
 
 /**
@@ -56,7 +56,7 @@ function sharedEndpoints(kept: readonly PortRules[], addresses: ReadonlySet<stri
   return found;
 }
 
-/** Leaves out elements that an unchanged port also has, so that they are neither removed nor added. */
+/** Omits the set elements that an unchanged port also uses, so that the script neither removes nor adds them. */
 function withoutShared(rules: RuleSet, elsewhere: ReadonlySet<string>): RuleSet {
   const spec = rules.maps.get(SHARED_SET);
   if (spec === undefined || elsewhere.size === 0) return rules;

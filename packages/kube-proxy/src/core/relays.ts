@@ -17,7 +17,7 @@ export interface Relay {
 export interface Relays {
   /** Relays by id. */
   readonly relays: ReadonlyMap<string, Relay>;
-  /** The addresses that the node must bind in order to receive their packets. */
+  /** The Service addresses that the node must bind in order to receive the packets sent to them. */
   readonly addresses: ReadonlySet<string>;
 }
 

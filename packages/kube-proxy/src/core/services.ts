@@ -196,7 +196,7 @@ function endpointsOf(
   for (const slice of slices) {
     if (slice.addressType !== family) continue;
     const port = slice.ports?.find(({ name }) => (name ?? '') === portName)?.port;
-    // The API accepts any number, but one invalid port would make the kernel reject the whole transaction.
+    // The API accepts any port number here, but one invalid port would make the kernel reject the whole transaction.
     if (port === undefined || port < 1 || port > 65_535) continue;
     for (const { addresses, conditions, hints, nodeName: node } of slice.endpoints ?? []) {
       const address = addresses[0];

@@ -25,7 +25,7 @@ export class Backoff {
     return this.#entries.get(key)?.delayMs ?? 0;
   }
 
-  /** To be called when another attempt begins; the delay after the next failure is longer. */
+  /** Call this when another attempt begins. It increases the delay that follows the next failure. */
   next(key: string, eventMs: number, nowMs: number): void {
     const entry = this.#entries.get(key);
     const fresh = entry === undefined || this.#isStale(entry, eventMs);

@@ -15,7 +15,7 @@ const DEFAULTS = (
   'AUDIT_WRITE SETFCAP'
 ).split(' ');
 
-/** The capabilities that a process can pass on, from the text of its `/proc/self/status`. Undefined if the text does not say. */
+/** Parses the capability bounding set from the text of `/proc/self/status`. Returns undefined if the text has no `CapBnd` line. */
 export function boundingSet(status: string): string[] | undefined {
   const digits = /^CapBnd:\s*([0-9a-f]+)$/m.exec(status)?.[1];
   if (digits === undefined) return undefined;

@@ -139,7 +139,7 @@ function volumeMountsOf(
   scheme: string,
 ): Pick<ContainerStatus, 'volumeMounts'> {
   if (volumeMounts.length === 0) return {};
-  // The kubelet does not ask CRI runtimes for such mounts.
+  // The kubelet does not request recursive read-only mounts from CRI runtimes.
   const isSupported = scheme === 'docker' || scheme === 'hollow';
   return {
     volumeMounts: volumeMounts.map(({ name, mountPath, readOnly, recursiveReadOnly }) => ({

@@ -47,8 +47,8 @@ export function podDns({
   const { dnsConfig, dnsPolicy = 'ClusterFirst', hostNetwork = false } = pod.spec;
   const isClusterFirst =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
-  // In a node that is a container, the name server is often on the loopback address, which pods cannot reach. They use cluster DNS instead,
-  // which forwards queries to that server.
+  // If the node is itself a container, its name server is often on a loopback address, which pods cannot reach. Such pods use cluster DNS
+  // instead, which forwards queries to that server.
   const isOutOfReach =
     !hostNetwork &&
     nodeDns.servers.length > 0 &&

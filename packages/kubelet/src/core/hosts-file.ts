@@ -1,7 +1,7 @@
 import type { PodSandboxConfig } from '../runtime/types.ts';
 
 export interface HostsInput {
-  /** Empty on the host's network. */
+  /** The pod's IP addresses. Empty for a `hostNetwork` pod. */
   readonly ips: readonly string[];
   readonly hostname: string;
   readonly domainname?: string | undefined;

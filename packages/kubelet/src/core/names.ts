@@ -46,7 +46,7 @@ export function containerName(pod: PodIdentity, container: string, attempt: numb
   return ['k8s', container, pod.name, pod.namespace, pod.uid, attempt].join('_');
 }
 
-/** The attempt in a name made by `containerName`; 0 for any other name. */
+/** Extracts the attempt number from a name that `containerName` created. Returns 0 for any other name. */
 export function attemptOf(name: string): number {
   const parts = name.replace(/^\//, '').split('_');
   const attempt = Number(parts[5]);

@@ -8,7 +8,7 @@ export interface NodeEvent {
   readonly message: string;
 }
 
-/** The reason for each status of a condition. */
+/** The event reason for each node condition and status. */
 const REASONS = {
   MemoryPressure: { True: 'NodeHasInsufficientMemory', False: 'NodeHasSufficientMemory' },
   DiskPressure: { True: 'NodeHasDiskPressure', False: 'NodeHasNoDiskPressure' },
@@ -16,7 +16,7 @@ const REASONS = {
   Ready: { True: 'NodeReady', False: 'NodeNotReady' },
 } as const;
 
-/** What has changed since the Node was last seen. */
+/** Returns the events for the changes between two versions of the Node. */
 export function nodeEvents(before: NodeObject | undefined, after: NodeObject): NodeEvent[] {
   const { name } = after.metadata;
   const isNow = (reason: string): NodeEvent => ({

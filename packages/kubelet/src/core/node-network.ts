@@ -10,7 +10,7 @@ export interface Route {
   readonly via: string;
 }
 
-/** One route for each pod CIDR of the other nodes whose address of that family is known. */
+/** Returns a route for each pod CIDR of the other nodes. A CIDR is skipped if its node has no known address in the same IP family. */
 export function wantedRoutes(nodes: readonly NodeObject[], selfName: string): Route[] {
   return nodes.flatMap((node) => {
     if (node.metadata.name === selfName) return [];
@@ -47,7 +47,7 @@ export interface HostPort extends PortMapping {
   readonly podIp: string;
 }
 
-/** The host ports of a pod with its own address. */
+/** Returns the pod's host ports. Empty if the pod uses the host network or has no IP address yet. */
 export function hostPortsOf(pod: PodObject, podIp: string): HostPort[] {
   return podIp === '' ? [] : portMappingsOf(pod).map((port) => ({ ...port, podIp }));
 }

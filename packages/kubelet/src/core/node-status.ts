@@ -233,7 +233,7 @@ function parseQuantities(flag: string, pairs: readonly string[]): Record<string,
   );
 }
 
-/** `cpu=4,memory=4Gi,pods=110`, which replaces upstream's defaults. */
+/** Parses capacity values such as `cpu=4,memory=4Gi,pods=110`, which override `defaults`. */
 export function parseCapacity(
   pairs: readonly string[],
   defaults: Readonly<Record<string, string>>,

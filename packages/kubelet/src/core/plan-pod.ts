@@ -24,7 +24,7 @@ import { containerHash } from './names.ts';
 import type { DeepReadonly } from '@kubelab/client';
 
 export interface ProbeResults {
-  /** Also `passed` if there is no such probe. */
+  /** The result of the startup probe. A container without a startup probe counts as `passed`. */
   startup(containerId: string): 'pending' | 'passed' | 'failed';
   liveness(containerId: string): 'passed' | 'failed';
   isReady(containerId: string): boolean;
@@ -206,7 +206,7 @@ function startOf(
   const { name } = container.spec;
   const lastRun = records.get(name);
   const reported = containerStatusesOf(input.previous).find((status) => status.name === name);
-  // If the status contains a container id, that run counts even if the runtime no longer has it.
+  // If the status contains a container id, that run counts as an attempt even if the runtime no longer has the container.
   const reportedAttempt = (reported?.restartCount ?? 0) - (reported?.containerID === undefined ? 1 : 0);
   const oldAttempt = input.runtime.containers
     .filter((record) => record.name === name)

@@ -36,7 +36,7 @@ export function allocationOf(pod: PodObject): Map<string, Resources> {
   );
 }
 
-/** The allocation that gives the pod what it asks for. */
+/** Returns the allocation that matches the resources requested in the pod's spec. */
 export function requestedAllocation(pod: PodObject): Allocation {
   const ofContainers = podContainers(pod).map(({ spec }): [string, Resources] => [spec.name, spec.resources]);
   return new Map(ofContainers).set(WHOLE_POD, pod.spec.resources);
@@ -113,7 +113,9 @@ export interface ResourceChange {
   readonly needsRestart: boolean;
 }
 
-/** The necessary change for a running container that was last given `applied`; undefined if it already has its allocated resources. */
+/**
+ * Returns the change that brings a running container from its `applied` resources to its allocated ones, or undefined if none is needed.
+ */
 export function resourceChange(
   container: ContainerSpec,
   record: ContainerRecord,

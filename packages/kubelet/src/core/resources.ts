@@ -17,7 +17,7 @@ const QUOTA_US_MIN = 1_000;
 const MEMORY_BYTES_MIN = 6 * 1024 * 1024;
 const OOM_BEST_EFFORT = 1000;
 const OOM_GUARANTEED = -997;
-/** The class `system-node-critical`. */
+/** The priority value of the `system-node-critical` PriorityClass. */
 const NODE_CRITICAL_PRIORITY = 2_000_001_000;
 
 /** The resources of the whole node. The kernel refuses a quota that exceeds that of the node's own cgroup. */

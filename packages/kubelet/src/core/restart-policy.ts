@@ -39,7 +39,8 @@ export function initRestartsAfter(pod: PodObject, container: ContainerSpec, exit
 }
 
 /**
- * The type of the pod condition that is true while all containers are being removed, and the reason that their statuses show afterwards.
+ * The names used while all containers restart. `condition` is the pod condition that is true while the containers are being removed, and
+ * `reason` appears in their statuses afterwards.
  */
 export const ALL_RESTARTING = {
   condition: 'AllContainersRestarting',

@@ -5,7 +5,10 @@ import { hostPort } from '@kubelab/component-base/ip';
 
 type ServiceObject = DeepReadonly<Service>;
 
-/** Always contains `kubernetes` of the default namespace, and the Services of the pod's own namespace if it enables service links. */
+/**
+ * Returns the variables for the `kubernetes` Service of the default namespace. If service links are enabled, also returns those for the
+ * Services in the pod's namespace.
+ */
 export function serviceEnv(
   services: readonly ServiceObject[],
   namespace: string,

@@ -236,7 +236,7 @@ export class ImageManager {
 interface ImageRequest {
   readonly pod: PodObject;
   readonly image: string;
-  /** Identifies the back-off. */
+  /** The key under which the image pull back-off is tracked. */
   readonly key: string;
   /** Records an event about the container. */
   readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;

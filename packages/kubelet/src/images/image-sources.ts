@@ -18,7 +18,7 @@ export interface ImageSource {
 
 export const ANY_ID = 'any';
 
-/** The sources that the flags name, in the order in which they are asked. */
+/** Returns the image sources that the flags configure, in the order in which they are tried. */
 export async function findImageSources(flags: KubeletFlags): Promise<ImageSource[]> {
   const { 'images-endpoint': endpoint, 'images-dir': folder } = flags;
   const sources = folder === undefined ? [] : [folderSource(folder)];

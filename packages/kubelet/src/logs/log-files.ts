@@ -80,7 +80,7 @@ export class LogFiles {
       for (const record of records) await this.#attempt(record.name, () => this.#rotate(record));
   }
 
-  /** An error with one file must not prevent the others from being handled. */
+  /** Runs `work` and logs any error, so that a failure with one file does not prevent the others from being handled. */
   async #attempt(name: string, work: () => Promise<void>): Promise<void> {
     await work().catch((err: unknown) =>
       this.#options.log.warn('failed to update a log file', { name, err: errorMessage(err) }),

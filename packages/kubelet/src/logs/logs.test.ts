@@ -112,7 +112,7 @@ test('logs are copied while a pod reads them, linked by name, and deleted with t
   await files.sync();
   assert.deepEqual([await readdir(podDir), await readdir(join(folder, 'containers'))], [[], []]);
 
-  // Without a reader, only the logs of static pods are copied.
+  // If no pod mounts the log folder, only the logs of static pods are copied.
   const web = pod('web');
   pods = [{ ...web, metadata: { ...web.metadata, uid: 'u1', annotations: { [CONFIG_SOURCE]: 'file' } } }];
   containers = [record, { ...record, id: 'c2', pod: { ...identity, name: 'other', uid: 'u2' } }];

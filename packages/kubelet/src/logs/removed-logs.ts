@@ -54,9 +54,9 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
   const bytesMax = bytesOf(flags['removed-pod-logs-max']);
   if (runtime.isHollow || bytesMax === 0) return runtime;
   const store: Store = { ...options, bytesMax, folder: logPlaces(flags).removedPods, sizes: new Map() };
-  /** One at a time, so that the size does not change while it is measured. */
+  /** Serializes cleanups, so that one does not delete files while another measures their size. */
   const clearing = new Semaphore(1);
-  // A copy would freeze the properties that a CRI runtime only knows once it is up.
+  // Inherit from the runtime instead of copying it, because a CRI runtime sets some of its properties only after it has started.
   return Object.assign(Object.create(runtime) as Runtime, {
     async removeContainer(id: string) {
       try {

@@ -21,8 +21,8 @@ const MANIFEST_BYTES_MAX = 4 * 1024 * 1024;
 const HTTP_TIMEOUT_MS = 10_000;
 
 /**
- * Reads the node's own manifests, once before this resolves, and again after every change. As in Kubernetes, the pod of a file that
- * has become invalid runs until the next periodic check, so a file that is only half written does not terminate it.
+ * Reads the static pod manifests once before resolving, and again after every change. As in Kubernetes, if a file becomes invalid, its pod
+ * keeps running until the next periodic check, so a partially written file does not terminate the pod.
  */
 export async function watchManifests(options: ManifestOptions, signal: AbortSignal): Promise<void> {
   const found = new Map<string, readonly PodObject[]>();
@@ -63,7 +63,7 @@ function withoutDuplicates(
   return [...pods.values()];
 }
 
-/** Returns true if the pods have changed. `invalid` has the files that could not be read the last time. */
+/** Reads the manifest folder and returns true if the pods have changed. `invalid` lists the files that could not be read last time. */
 async function readFolder(
   options: ManifestOptions,
   path: string,

@@ -11,7 +11,7 @@ export interface MirrorPodsOptions extends Pick<KubeletContext, 'client' | 'cloc
 }
 
 const RETRY_MS = 2_000;
-/** `kubectl delete` hangs if a pod with the same name is recreated before its watch has started. */
+/** The delay before a deleted mirror pod is recreated. `kubectl delete` hangs if the pod is recreated before kubectl starts its watch. */
 const ABSENCE_MS = 1_000;
 
 /** Maintains one mirror pod in the API for each static pod: deleted ones are created again, and those without a static pod are deleted. */

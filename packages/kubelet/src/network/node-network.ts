@@ -186,7 +186,7 @@ async function readRouteTable(): Promise<string> {
   const [ipv4 = '', ipv6 = ''] = await Promise.all(
     ['/proc/net/route', '/proc/net/ipv6_route'].map((file) => readFile(file, 'utf8').catch(() => '')),
   );
-  // The other columns of IPv6 routes are usage counters.
+  // Keep only the columns that define an IPv6 route, because other columns are usage counters that keep changing.
   const routes = ipv6
     .split('\n')
     .map((line) => line.split(/\s+/).filter((_, i) => i === 0 || i === 1 || i === 4 || i === 9));

@@ -130,7 +130,7 @@ function sizeOf(quantities: Quantities): NodeSize {
   return { cpuMillis: cpu, memoryBytes: memory };
 }
 
-/** With kubeadm's layout, the control plane's pods and volume drivers mount these folders. */
+/** Folders that pods may mount, because control plane pods and volume drivers need them in kubeadm's layout. */
 const SHARED_WITH_PODS = new Set(['/etc/kubernetes', '/var/lib/kubelet', '/var/lib/kubelet/pki']);
 
 /** The engine's socket, and every folder with state or keys of the node. */
@@ -147,7 +147,7 @@ export function ownPaths(flags: KubeletFlags): string[] {
   ];
 }
 
-/** What the downward API can show a pod. */
+/** Returns the values that the downward API can expose to a pod. */
 export function fieldContext(
   { hostIps, allocatable }: Pick<NodeFacts, 'hostIps' | 'allocatable'>,
   pod: PodObject,

@@ -40,7 +40,7 @@ const inV1 = (top: string, kubelet: string, container: string): Files => ({
   [`proc/${CONTAINER}/cgroup`]: `4:memory:${container}\n3:cpu,cpuacct:${container}\n0::/\n`,
 });
 
-/** In each of them the node uses 200 MiB and its container 30, while the machine uses 6000. */
+/** In each of these setups, the node uses 200 MiB of memory, its container uses 30 MiB, and the whole machine uses 6000 MiB. */
 const MACHINES: Readonly<Record<string, Files>> = {
   'a container on cgroup v2, with a cgroup namespace': {
     ...inV2('/', '/init', '/kubepods/c0ffee'),

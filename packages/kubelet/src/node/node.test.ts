@@ -72,7 +72,7 @@ test('a hanging server delays one renewal, but the lease is not lost', async () 
     await clock.sleep(1_000); // the timeout of a call
     return new Error('timed out');
   });
-  await clock.advance(2_000); // it hung from 1 s to 2 s, and the next attempt followed immediately
+  await clock.advance(2_000); // the renewal hung from 1 s to 2 s, and was retried immediately
   assert.equal(lease()?.spec.renewTime, '2026-01-01T00:00:02.000000Z');
   await end();
 });

@@ -49,7 +49,7 @@ export class PodCgroups {
   readonly #mount: string;
   readonly #isUnified: boolean;
   readonly #controllers: readonly string[];
-  /** The weight of the burstable class when the classes were last written. */
+  /** The CPU shares that were last written to the Burstable QoS cgroup. */
   #burstableShares: number | undefined;
   /** The cgroups that already delegate controllers to their children. */
   readonly #delegating = new Set<string>();

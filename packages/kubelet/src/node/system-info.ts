@@ -63,7 +63,7 @@ async function machineCapacity(rootDir: string): Promise<Record<string, string>>
   };
 }
 
-/** The size of the disk that holds the nearest existing parent folder, because the kubelet's folder may not exist yet. */
+/** Returns the size of the disk that holds `path`. If the path does not exist yet, its nearest existing parent folder is used. */
 async function diskBytes(path: string): Promise<number | undefined> {
   try {
     const { blocks, bsize } = await statfs(path);

@@ -40,7 +40,7 @@ export interface OptionalPart {
   admit?(pod: PodObject): Promise<Refusal | undefined>;
   /** Prepares the devices of the pod's ResourceClaims. No container starts until this succeeds. */
   prepareClaims?(pod: PodObject): Promise<void>;
-  /** What a container that is about to start gets from this part. */
+  /** Returns the resources and runtime options that this part gives a container that is about to start. */
   grant?(pod: PodObject, container: ContainerSpec): Grant | Promise<Grant>;
   completeStatus?(status: PodStatus, pod: PodObject): PodStatus;
   /** Why a running pod cannot be resized, or undefined if it can. */

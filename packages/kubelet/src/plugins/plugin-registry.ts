@@ -36,7 +36,7 @@ interface Found {
   readonly plugins: PluginSet<RegisteredPlugin>;
 }
 
-/** Lets the drivers of the optional parts register, if the node serves any. */
+/** Lets drivers register with the optional parts. Does nothing if the node does not support plugins. */
 export async function registerDrivers(
   { clock, facts, log }: KubeletContext,
   parts: readonly OptionalPart[],

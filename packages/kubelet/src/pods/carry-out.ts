@@ -18,7 +18,7 @@ import {
 import { stopContainer } from './stop-pod.ts';
 import type { Waker } from './waker.ts';
 
-/** The waker's key for work on the pod as a whole. */
+/** The key under which retries are scheduled for work on the whole pod, as opposed to one container. */
 const WHOLE_POD = '';
 const NETWORK_RETRY_MS = 2000;
 /** Restarts of all containers have no back-off, so this pause keeps a pod that fails immediately from overloading the node. */
@@ -247,7 +247,7 @@ async function tryStart(
     );
     // A hook has no timeout, but a pod that is being deleted does not wait for it.
     const hook = postStart(deps, input, record);
-    hook.catch(() => undefined); // the error was reported by the race, or does not matter any more
+    hook.catch(() => undefined); // `Promise.race` reports the error, unless the pod is already being deleted
     await Promise.race([hook, view.ending]);
     view.waiting.delete(name);
     waker.succeeded(name);

@@ -2,9 +2,9 @@ import type { KubeletContext } from '../context.ts';
 import type { PodListing, RuntimeEvent, StateEntry } from '../runtime/types.ts';
 
 export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
-  /** Interval at which all states are compared, in case an event was lost. */
+  /** The interval at which all pods are relisted from the runtime, in case an event was lost. */
   readonly relistMs: number;
-  /** Called when the runtime has become available, with all of this node's pods in it. */
+  /** Called when the runtime becomes available. `listing` contains all of this node's pods in the runtime. */
   readonly onUp: (version: string, listing: PodListing) => void;
   readonly onDown: (error: unknown) => void;
   readonly onEvent: (event: RuntimeEvent) => void;
@@ -57,7 +57,7 @@ async function relistUntil(options: PlegOptions, ended: Promise<void>, signal: A
     }
   };
   const relisting = relist();
-  relisting.catch(() => undefined); // ended by the abort below, or reported by the race
+  relisting.catch(() => undefined); // the error comes from the abort below, or `Promise.race` reports it
   try {
     await Promise.race([ended, relisting]);
   } catch (error) {

@@ -183,7 +183,7 @@ export class PodManager {
   async #findOrphans(): Promise<void> {
     const found = groupByPod(await this.#deps.runtime.listPods());
     for (const [uid, runtime] of found) {
-      // MANAGER-1: without the API, only a static pod is known to be gone.
+      // MANAGER-1: until the pods have been listed from the API, only a static pod can be identified as an orphan.
       if (!this.#deps.workers.hasSynced && !isStaticUid(uid)) continue;
       if (!this.#workers.has(uid) && this.#known !== undefined) this.#removeOrphan(uid, runtime);
     }

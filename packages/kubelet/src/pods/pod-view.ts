@@ -34,7 +34,7 @@ export class PodView {
   /** The pod as it is in the API. */
   #asked: PodObject;
   #allocation: Allocation;
-  /** The pod with the resources that its own cgroup was last given. */
+  /** The version of the pod whose resources were last applied to the pod's cgroup. */
   appliedPod: PodObject;
   /** The resources that each container was last given, by name. */
   readonly applied: Map<string, Resources>;
@@ -120,7 +120,7 @@ export class PodView {
     const { uid } = this.pod.metadata;
     if (this.runtime === undefined) {
       const asked = this.#deps.runtime.listPods(uid);
-      this.runtime = noRuntime; // an event during the request resets this marker
+      this.runtime = noRuntime; // a placeholder, which is cleared if an event arrives during the request
       const runtime = await asked;
       if (this.runtime === noRuntime) this.runtime = runtime;
       await this.readMessages(runtime);
@@ -134,7 +134,7 @@ export class PodView {
     return readTerminationMessages(this.#deps, this.pod, runtime, this.#terminationMessages);
   }
 
-  /** Always asks the runtime. */
+  /** Reads the pod's state from the runtime, bypassing the cached state. */
   async readRuntimeAgain(): Promise<PodRuntime> {
     this.runtime = undefined;
     return this.readRuntime();

@@ -24,7 +24,7 @@ import { isRolledBack } from './status-writer.ts';
 
 /** Interval at which tokens and ConfigMaps in volumes are refreshed. */
 const REFRESH_MS = 60_000;
-/** The waker's key for a whole pass. */
+/** The key under which the retry of a whole sync pass is scheduled. */
 const PASS = 'pass';
 /** Number of runs of each container that are kept: the current one, and the one before for its log. */
 const RUNS_KEPT = 2;
@@ -50,7 +50,7 @@ export class PodWorker implements WorkerHandle {
   /** The plan that is being carried out. */
   #plan: PodPlan | undefined;
   #refreshedAtMs: number;
-  /** The labels and annotations that the volumes show. */
+  /** The pod's labels and annotations as they were last written to its volumes. */
   #shownFields: string;
   #evictionGraceSeconds: number | undefined;
   #stop: StopInProgress | undefined;
@@ -114,7 +114,7 @@ export class PodWorker implements WorkerHandle {
 
   remove(pod: PodObject): void {
     this.#view.end('deleted');
-    // A pending status must not be written to a pod that a reset restores with this uid.
+    // Drop any pending status update, because a lab reset may restore the pod with the same uid.
     this.#deps.statuses.forget(this.uid);
     this.update(pod);
   }
@@ -391,7 +391,7 @@ function isClaimed({ ephemeral, persistentVolumeClaim }: VolumeSpec): boolean {
   return ephemeral !== undefined || persistentVolumeClaim !== undefined;
 }
 
-/** Whether the volume can change through the API: its content, the size of its claim, or the tokens that its driver gets. */
+/** Whether a change in the API can affect the volume: its content, the size of its claim, or the tokens for its driver. */
 function isFromApi(volume: VolumeSpec): boolean {
   const { configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi } = volume;
   return [configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi].some(

@@ -10,7 +10,7 @@ import type { ContainerRecord, ExecResult } from '../runtime/types.ts';
 import { portNumber, runHandler } from './handlers.ts';
 import { Prober } from './prober.ts';
 
-/** Answers each probe command by its name. */
+/** A fake runtime whose exec probes succeed or fail according to `answers`, which is keyed by command name. */
 class ProbedRuntime extends HollowRuntime {
   override readonly isHollow = false as never; // so that the prober really runs the probes
   readonly answers: Record<string, boolean> = {};

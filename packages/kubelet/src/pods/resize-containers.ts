@@ -15,7 +15,7 @@ import { killContainer, type Worker } from './carry-out.ts';
 
 /** Interval at which a deferred resize is tried again, because other pods may have ended. */
 const RETRY_MS = 5_000;
-/** The waker's key for changes of running containers. */
+/** The key under which retries are scheduled for resizing running containers. */
 const RESIZE = 'resize';
 
 /** Accepts or rejects the pod's requested resources. */

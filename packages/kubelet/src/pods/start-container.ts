@@ -198,7 +198,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
   }
 }
 
-/** What the container gets from all optional parts together: devices, CPUs and NUMA nodes. */
+/** Collects the devices, CPUs and NUMA nodes that the kubelet's optional parts allocate to the container. */
 async function grantsOf({ parts }: PodDeps, pod: PodObject, container: ContainerSpec) {
   const grants: Grant[] = [];
   for (const part of parts) grants.push((await part.grant?.(pod, container)) ?? {});
@@ -216,7 +216,7 @@ function isTask(pod: PodObject, { spec, kind }: PodContainer): boolean {
   return kind === 'init' || (kind === 'regular' && policy !== 'Always');
 }
 
-/** Throws if the container would run with fewer restrictions than it requires. */
+/** Throws if the runtime cannot enforce the security settings that the container requires. */
 function checkSecurityModules(
   deps: PodDeps,
   pod: PodObject,
@@ -277,7 +277,7 @@ function targetOf({ pod, action, runtime }: StartInput): string | undefined {
   return record.id;
 }
 
-/** Runs the hook. If it fails, the container is stopped and restarted according to the policy. Throws `StartError`. */
+/** Runs the postStart hook. If the hook fails, stops the container and throws `StartError`; the restart policy then applies. */
 export async function postStart(deps: PodDeps, input: StartInput, record: ContainerRecord): Promise<void> {
   const { pod, action } = input;
   const container = action.container.spec;

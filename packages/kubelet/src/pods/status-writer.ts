@@ -10,7 +10,7 @@ interface Pending {
   status: PodStatus;
   /** The last status that the API has accepted, as text. */
   written: string | undefined;
-  /** The object after that write. */
+  /** The Pod that the API returned for the last accepted status update. */
   accepted: PodObject | undefined;
   isWriting: boolean;
   running: Promise<void>;
@@ -104,12 +104,12 @@ export class StatusWriter {
         return;
       }
       const target = this.#target(entry.pod);
-      if (target === undefined) return; // a static pod without a mirror pod; its status is written when there is one
+      if (target === undefined) return; // a static pod's status is only written once its mirror pod exists
       try {
         entry.accepted = await this.#replace(newer(target, entry.accepted), entry.status);
         entry.written = text;
       } catch (error) {
-        if (isStatus(error, 'NotFound', 'Conflict')) return; // the pod is gone, or another one has its name
+        if (isStatus(error, 'NotFound', 'Conflict')) return; // the pod was deleted, or replaced by one of the same name
         this.#deps.log.warn('failed to update the pod status', { pod: entry.pod.metadata.name, err: error });
         await this.#deps.clock.sleep(RETRY_MS);
       }

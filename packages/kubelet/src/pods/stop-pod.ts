@@ -86,7 +86,7 @@ export function stopContainers(
 }
 
 export interface StopOptions {
-  /** Resolves when the container may be stopped, with the number of remaining seconds. */
+  /** Waits until it is this container's turn to stop, and returns the seconds that are left of the grace period. */
   readonly untilTurn?: () => Promise<number>;
   /** The reason, for the event. */
   readonly message?: string;

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@kubelab/component-base';
 
-/** The retry backoff for failures that can be fixed without any event that would wake the worker. */
+/** The backoff for retrying failed work. A timer is needed, because the cause may go away without an event that wakes the worker. */
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 10_000;
 

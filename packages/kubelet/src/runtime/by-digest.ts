@@ -1,6 +1,6 @@
 /**
- * Image archives contain no digests, so a loaded image cannot be found by its digest. Instead, the image gets an additional name in the
- * repository below.
+ * Image archives contain no digests, so a loaded image cannot be found by its digest. As a workaround, the image is also tagged in this
+ * repository, with the digest as its tag.
  */
 const DIGEST_REPOSITORY = 'kubelab.dev/by-digest';
 

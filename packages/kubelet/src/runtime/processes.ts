@@ -4,13 +4,13 @@ import { attempt } from '@kubelab/component-base';
 interface ProcessEntry {
   readonly pid: number;
   readonly parentPid: number;
-  /** Its pids in the nested pid namespaces, outermost first. */
+  /** The process's pid in each of its nested PID namespaces, outermost first. */
   readonly namespacePids: readonly number[];
 }
 
 /**
- * Kills a process of a container and its descendants. `pid` is the engine's, which may have its own pid namespace. Only processes in the
- * container's cgroup are ever killed.
+ * Kills a process in a container, together with its descendants. `pid` is the pid that the engine reports, which may be from a different
+ * PID namespace. Only processes in the container's cgroup are ever killed.
  */
 export async function killProcessTree(containerId: string, pid: number): Promise<void> {
   const processes = await processesOf(containerId);

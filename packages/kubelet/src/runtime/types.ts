@@ -21,7 +21,10 @@ export interface Runtime {
   version(): Promise<string>;
   /** The security features that the runtime supports. If this method is absent, it supports only capabilities and seccomp. */
   features?(): Promise<EngineFeatures>;
-  /** Why pods cannot get a network now, in upstream's words; undefined if they can. Absent if the runtime does not use CNI plugins. */
+  /**
+   * Returns upstream's error message if the pod network is not ready, or else undefined. Only runtimes that use CNI plugins implement this
+   * method.
+   */
   networkProblem?(): Promise<string | undefined>;
 
   runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox>;
@@ -74,7 +77,7 @@ export interface Runtime {
   containerStats(id: string): Promise<ContainerStats | undefined>;
   /** Size of a container's own files and its log on the node's disk, without volumes. */
   containerDiskBytes(id: string): Promise<number>;
-  /** The path with the images on the node; undefined if there is none. */
+  /** Returns the folder in which the runtime stores images, or undefined if there is none. */
   imagePath(): Promise<string | undefined>;
   /** The usage of the whole node. */
   nodeStats(): Promise<ContainerStats | undefined>;
@@ -139,13 +142,13 @@ export interface PodSandboxConfig {
   readonly hostname: string;
   /** `hostname.domainname` is written before the host name in /etc/hosts, so that `hostname -f` returns it. */
   readonly domainname?: string | undefined;
-  /** Whether the kernel's host name has the domain too. */
+  /** Whether the kernel's host name is set to the fully qualified domain name. */
   readonly hasFullHostname?: boolean;
   /** Undefined for the node's own resolv.conf. */
   readonly dns: DnsConfig | undefined;
   readonly hostAliases: readonly { readonly ip: string; readonly hostnames: readonly string[] }[];
   readonly namespaces: NamespaceOptions;
-  /** The host ports that the CNI plugin forwards, if the kubelet does not. */
+  /** The host ports for the CNI plugin to forward. Only set if the kubelet does not forward them itself. */
   readonly portMappings?: readonly PortMapping[] | undefined;
   /** Whether any of the pod's containers is privileged, which CRI runtimes need to know in advance. */
   readonly hasPrivileged?: boolean | undefined;
@@ -220,7 +223,7 @@ export interface AppliedResources {
   readonly memoryBytes: number;
 }
 
-/** `localhost` names a file of the node, whose content is passed to the engine. */
+/** The type `localhost` refers to a profile file on the node. The file's content is passed to the engine. */
 export type SeccompProfile =
   | { readonly type: 'unconfined' }
   | { readonly type: 'runtime-default' }

@@ -25,7 +25,10 @@ function run(attempt: number, state: 'running' | 'exited'): ContainerRecord {
   };
 }
 
-/** Returns the run that `--previous` selects if the status has the run `told` in `lastState`, and the run `ended` in `state`. */
+/**
+ * Returns the container that `logs --previous` selects. `told` is the container id in the status's `lastState`, and `ended` is the one in
+ * `state`.
+ */
 async function previousRun(
   runs: readonly ContainerRecord[],
   told: string | undefined,

@@ -11,7 +11,7 @@ import { Authorizer } from './authorizer.ts';
 import { MetricsEndpoints } from './metrics/endpoints.ts';
 import { startServer } from './server.ts';
 
-/** Opens the kubelet's port: immediately with a given certificate, and otherwise as soon as the cluster has issued one. */
+/** Starts the kubelet's HTTPS server. If no serving certificate is configured, the server starts once the cluster has issued one. */
 export async function servePort(
   context: ComponentContext<typeof kubeletFlags> & KubeletOptions,
   { pods, probes, terminations, volumes }: Kubelet,

@@ -22,7 +22,7 @@ export interface OwnEngine {
   readonly endpoint: string;
   readonly folder: string;
   readonly engine: Engine;
-  /** The beginning of a command line that runs a command in the engine's network. */
+  /** A command prefix that enters the engine's network namespace. */
   readonly enterNetwork: readonly string[];
   kill(): Promise<void>;
   start(): Promise<void>;

@@ -5,7 +5,7 @@ import { runCommand } from '../network/commands.ts';
 import { detachLoop, loopDevice, loopOf } from './loop-devices.ts';
 import { VolumeError } from './volume-error.ts';
 
-/** Volumes that containers see as devices. A device of the machine is used directly, and a file through a loop device. */
+/** Raw block volumes. A host device is passed to the container directly, and a file is attached to a loop device first. */
 export class BlockDevices {
   /** The kubelet's `--root-dir`. The devices of a pod are recorded below `pods/<uid>/volumeDevices`. */
   readonly #rootDir: string;

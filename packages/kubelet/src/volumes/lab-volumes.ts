@@ -85,7 +85,7 @@ export class LabVolumes {
     await detachLoops((file) => LOST_DEVICE.test(file));
   }
 
-  /** Removes the folders in the annotation. Returns the remaining entries, which belong to others. */
+  /** Removes the folders that the annotation lists. Returns the entries that are invalid or that this node cannot handle. */
   async remove(annotation: string): Promise<string> {
     const { nodeDir, sharedDir } = this.#options;
     const left: string[] = [];

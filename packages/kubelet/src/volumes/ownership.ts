@@ -7,8 +7,8 @@ const GROUP_EXECUTE = 0o010;
 const SET_GROUP_ID = 0o2000;
 
 /**
- * The owners of the pod's files: the user if all containers run as the same one, and the pod's `fsGroup`. A hollow node may run without
- * root, and then cannot change owners.
+ * Returns the user and group that own the pod's volume files. The user is `runAsUser` if all containers agree on it, and the group is
+ * `fsGroup`. Both are undefined if the kubelet is not root, as may be the case on a hollow node.
  */
 export function ownersOf(pod: PodObject): {
   readonly userId?: number | undefined;

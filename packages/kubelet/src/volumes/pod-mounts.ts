@@ -19,7 +19,7 @@ export class PodMounts {
     this.#plugin = plugin;
   }
 
-  /** The pod's folder for the volume. `mount` is called unless something is mounted there already. */
+  /** Creates and returns the volume's folder, and calls `mount` on it unless it is already a mount point. */
   async setUp(uid: string, volume: string, mount: (folder: string) => Promise<void>): Promise<string> {
     const folder = join(this.#folder(uid), volume);
     if (await isMounted(folder)) return folder;

@@ -44,7 +44,7 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
    * owner can access the folder for secrets.
    */
   readonly hasOwnMounts?: boolean;
-  /** True if data from the API is only checked, and containers get no mounts. */
+  /** If true, volume data from the API, such as ConfigMaps, is checked but not written to disk, and containers get no mounts. */
   readonly skipsFiles?: boolean;
   /** The files of an image volume as an archive. */
   openImage(pod: PodObject, volume: VolumeSpec): Promise<Readable>;
@@ -104,7 +104,7 @@ export class VolumeManager {
       return this.#options.nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []);
     if (volume.csi !== undefined)
       return (await this.#options.csi?.()?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
-    // If files are skipped, skip the token volume too: every pod has one, and it would cost two requests.
+    // A node that writes no volume files does not fetch the token volume either, which would cost two API requests for every pod.
     const hasToken = volume.projected?.sources?.some((source) => source.serviceAccountToken !== undefined);
     if (this.skipsFiles && hasToken === true) return this.#folderOf(pod, volume);
     const payload = await volumePayload(pod, volume, sources);
@@ -217,7 +217,7 @@ export class VolumeManager {
     });
   }
 
-  /** HOSTPATH-1: mounts that hide the node's own paths below a mounted path of the machine. */
+  /** HOSTPATH-1: returns empty, read-only mounts that hide the protected paths inside a hostPath volume. */
   async #covers(hostPath: string, mountPath: string): Promise<Mount[]> {
     const hidden = await this.#options.guard.hiddenBelow(hostPath);
     return Promise.all(

@@ -29,8 +29,8 @@ import {
 const IMAGE = 'kubelab:latest';
 const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock`;
 /**
- * Compose cannot skip a capability that the engine lacks. Each capability that only pods need can therefore be overridden with an
- * environment variable.
+ * Compose fails if the engine lacks a requested capability. So users can override each capability that only pods need with an environment
+ * variable.
  */
 const OPTIONAL_CAPABILITIES = POD_CAPABILITIES.map((name) => `\${KUBELAB_CAP_${name}:-${name}}`);
 
@@ -82,7 +82,7 @@ function initService() {
       context: '.',
       dockerfile: 'images/Dockerfile',
       args: {
-        // `npm run images` builds a base image where there is no registry, and writes its name to .env
+        // If no registry is reachable, `npm run images` builds a base image locally and writes its name to .env
         NODE_BASE: `\${NODE_BASE:-${PUBLIC_BASE}}`,
         ...fromShell([...PROXY_VARIABLES, 'NPM_CONFIG_REGISTRY', 'npm_config_registry']),
       },

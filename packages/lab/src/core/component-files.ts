@@ -20,7 +20,7 @@ export interface ComponentFile {
   readonly flag: string;
   /** The path in the flag. */
   readonly path: string;
-  /** The mount of just this file. */
+  /** A mount that contains only this file. */
   readonly mount: NodeMount;
   /**
    * The name of the symlink through which a process reaches the file. For the audit log, the link points to the folder, because the log is

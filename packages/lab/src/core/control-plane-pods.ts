@@ -41,7 +41,10 @@ export function componentOf(kind: MemberKind): string {
   return COMPONENTS[kind] ?? kind;
 }
 
-/** As with kubeadm, an image has its component's name and version, because administrators read and edit them. It is still empty. */
+/**
+ * Returns the image of a control-plane pod. With kubeadm's layout, it is named and tagged after the component, because administrators
+ * expect to read and edit that name. The image itself is empty.
+ */
 export function memberImage({ layout }: Pick<LabPlan, 'layout'>, kind: MemberKind): string {
   const tag = kind === 'etcd' ? '3.5.21-0' : KUBERNETES_VERSION.replace(/\+.*/, '');
   return layout === 'kubeadm' ? `localhost/${componentOf(kind)}:${tag}` : MEMBER_IMAGE;
@@ -90,8 +93,9 @@ export interface MemberProgram {
 }
 
 /**
- * The usual requests are larger than kubeadm's, so that members keep their leases on a busy machine. Killercoda's much smaller ones are
- * used for lessons, whose scripts may expect them, and if the usual ones would take more than half of the node.
+ * Returns the CPU request of a control-plane pod. The default is larger than kubeadm's, so that components keep their leases on a busy
+ * machine. Killercoda's much smaller requests are used in two cases: in lessons, whose scripts may expect them, and if the defaults would
+ * take more than half of the node's CPU.
  */
 export function cpuRequest(plan: LabPlan, member: MemberPlan): string {
   const { host = '' } = member;

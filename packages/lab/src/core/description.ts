@@ -91,7 +91,7 @@ export function describeDriver(driver: DriverName): DriverCapabilities {
  * A member's plan, with derived fields that say what it runs. Do not store it in a plan, because the derived fields would be stored too.
  */
 export interface MemberDescription extends MemberPlan {
-  /** A process or container may be shared with other members; see `process`. */
+  /** How the member runs. Several members may share one process or container; see the field `process`. */
   readonly runsAs: 'process' | 'container' | 'static-pod';
   /** The path of the upstream program that the member runs. Undefined if it runs kubelab's own. */
   readonly program: string | undefined;
@@ -229,7 +229,7 @@ export function requireCapability(
   throw new UsageError(message, hint ?? usualHint);
 }
 
-/** Throws a usage error unless kubelab manages the members. `instead` gets the Compose command and returns the advice. */
+/** Throws a usage error if Compose manages the lab's members. `instead` builds the error's hint from the `docker compose` command. */
 export function requireManagedMembers(
   plan: LabPlan,
   what: string,
@@ -239,7 +239,7 @@ export function requireManagedMembers(
     throw new UsageError(managedByCompose(what), instead(composeCommand(plan)));
 }
 
-/** The first words of a Compose command for this lab's project. */
+/** Returns the `docker compose` command prefix that selects this lab's project. */
 export function composeCommand({ compose }: LabPlan): string {
   return compose === undefined ? 'docker compose' : `docker compose -p ${compose.project}`;
 }

@@ -52,7 +52,7 @@ export function parseLinks(data: Readonly<Record<string, string>> = {}): NodeLin
   });
 }
 
-/** The ConfigMap in kube-system that holds a `JoinInfo`, and the service accounts that the processes of a joined node use. */
+/** The name of the ConfigMap in kube-system that holds the `JoinInfo`. `NODE_ACCOUNTS` lists a joined node's service accounts. */
 export const JOIN_CONFIG = 'kubelab-join';
 export const NODE_ACCOUNTS = {
   'kube-proxy': 'kube-proxy',
@@ -74,7 +74,7 @@ export function parseToken(text: string): BootstrapToken | undefined {
   return id === undefined || secret === undefined ? undefined : { id, secret };
 }
 
-/** The range of the last byte of a node's address. Joined nodes are numbered from the top, and the lab's own nodes from the bottom. */
+/** The range for the last octet of node addresses. Joined nodes count down from the maximum, and the lab's own nodes count up. */
 const ADDRESS_MAX = 200;
 const ADDRESS_MIN = 101;
 
@@ -102,7 +102,7 @@ export function planJoined(
   };
 }
 
-/** A free address in the members' network for a node that joins, with its number. Returns undefined when all are taken. */
+/** Returns a free address in the lab's network and the matching node index for a joining node, or undefined if all are taken. */
 export function freeNodeAddress(
   memberCidr: string,
   taken: ReadonlySet<string>,

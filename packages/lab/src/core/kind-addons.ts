@@ -1,6 +1,6 @@
 /** The add-ons of a cluster that `kubelab kind` creates. Other labs have no such list, and always run all built-in components. Pure. */
 
-/** kind's workloads in `kube-system`. A node runs the corresponding built-in component as long as a pod of the workload is on that node. */
+/** kind's workloads in `kube-system`. While a node has a pod of one of them, the node runs kubelab's equivalent component. */
 export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;
 /** The add-ons that other labs have but kind does not. `ingress` includes the Gateway API. */
 export const KIND_EXTRAS = ['ingress', 'load-balancer', 'metrics'] as const;

@@ -29,7 +29,7 @@ const pairs = (...names: string[]) => names.flatMap((name) => [`${name}.crt`, `$
 const inPki = (files: readonly string[], folder = 'pki') =>
   Object.fromEntries(files.map((file) => [`${folder}/${file}`, `pki/${file}`]));
 
-/** The files of each component below `/etc/kubernetes`, with their paths in the member's own folder. */
+/** For each component, maps a path below `/etc/kubernetes` to the source file in the member's own folder. */
 const FILES: Readonly<Record<Part, Readonly<Record<string, string>>>> = {
   etcd: inPki(['ca.crt', ...pairs('server', 'peer')], 'pki/etcd'),
   apiserver: {
@@ -105,7 +105,7 @@ export function kubeadmCommand(plan: LabPlan, member: MemberPlan, { config }: Me
     flags.filter((word) => !own.includes(word)),
     extraArgsOf(plan, member, paths),
   );
-  // Upstream's API server gives up if it cannot reach etcd at startup.
+  // Like upstream's API server, this one has to exit if it cannot reach etcd at startup.
   if (kind === 'apiserver') own.push('--etcd-startup-timeout=20s');
   const variables = own.map((word): [string, string] => [
     `kubelab-${component}-${flagName(word)}`.replaceAll('-', '_').toUpperCase(),

@@ -170,7 +170,7 @@ function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string,
 }
 
 function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): string[] {
-  // Processes listen on the port that the kubeconfig names. A container's port is published by the engine.
+  // As a process, the load balancer listens on the kubeconfig's port itself. In a container, the engine publishes that port.
   const listen = new Set([`${listenHost(member)}:${member.ports.rest}`]);
   const { publishesPorts, balancerForwardsNodePorts } = describeLab(plan);
   if (!publishesPorts) {
@@ -276,7 +276,7 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
     kubeconfig: `${paths.config}/controller-manager.conf`,
     master: masters(plan),
     ...servingPort(member),
-    // Upstream's controller manager holds the Lease.
+    // Leader election is off, because upstream's controller manager already holds the Lease.
     'leader-elect': false,
     controllers: ADDONS.join(','),
     'bind-volumes': false,
@@ -317,7 +317,7 @@ function publishedWebPorts(plan: LabPlan): string | undefined {
   return web === undefined || webTls === undefined ? undefined : `${web}:${webTls}`;
 }
 
-/** The address of the lab's registry as nodes reach it, and the loopback ports in the names of its images. */
+/** Returns the port forward from the `127.0.0.1:PORT` addresses in image names to the lab's registry, as `LISTEN,…=TARGET`. */
 export function registryForward(images: MemberPlan | undefined): string | undefined {
   const port = images?.published.registry;
   if (images === undefined || port === undefined) return undefined;

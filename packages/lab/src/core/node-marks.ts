@@ -13,7 +13,7 @@ export interface NodeMarks extends Pick<NodeSettings, 'labels' | 'taints'> {
   readonly providerId?: string | undefined;
 }
 
-/** The node's settings, with what kind and kubeadm add to the nodes of a kind cluster. */
+/** Returns the node's settings. In a kind cluster, they include the defaults that kind and kubeadm would add, such as labels. */
 export function marksOf(plan: LabPlan, { name, node = {} }: MemberPlan): NodeMarks {
   if (!hasKindObjects(plan)) return node;
   const isExcluded = `${ROLE}control-plane` in (node.labels ?? {}) && membersOf(plan, 'node').length > 1;
@@ -33,7 +33,8 @@ export interface MarkedNode {
 }
 
 /**
- * The merge patch for a new Node, or undefined for any other. A node without a role gets the worker role, as shown by `kubectl get nodes`.
+ * Returns the merge patch that labels and taints a new Node, or undefined if that was already done. A node without a role label gets the
+ * worker role, which `kubectl get nodes` shows.
  */
 export function marksPatch(
   { metadata, spec }: MarkedNode,

@@ -128,7 +128,7 @@ suite('lab plan', () => {
   test('etcd accepts the transaction of a Service that claims every node port', () => {
     const plan = planLab(request, allocator());
     const words = memberCommand(plan, member(plan, 'etcd-1'), { config: '/c', data: '/d' });
-    // Besides its ports, a Service writes itself, a quota, and two keys for each IP address.
+    // One transaction writes a key for each node port, plus the Service, a quota, and two keys for each of its IP addresses.
     assert.ok(Number(/--max-txn-ops=(\d+)/.exec(words.join(' '))?.[1]) >= 32_768 - 30_000 + 6);
   });
 

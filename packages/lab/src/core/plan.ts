@@ -27,7 +27,7 @@ export type MemberKind =
   | 'node'
   | 'dashboard';
 
-/** In the order in which a lab starts. */
+/** All kinds of members, in the order in which they are started. */
 export const MEMBER_KINDS: readonly MemberKind[] = [
   'etcd',
   'apiserver',
@@ -43,7 +43,7 @@ export const MEMBER_KINDS: readonly MemberKind[] = [
 
 /** Options that are copied unchanged from a request into the plan. If a later `up` does not set an option, the lab keeps its value. */
 export interface LabOptions extends KubeProxyOptions {
-  /** The loopback port of the proxy that has the administrator's identity, if one was requested. */
+  /** The loopback port of the optional proxy that forwards requests with the administrator's credentials. */
   readonly insecurePort?: number | undefined;
   /** An address other than loopback on which the API is served. */
   readonly listen?: ApiListener | undefined;
@@ -92,7 +92,7 @@ export interface LabPlan extends LabBasics, PartChoices {
   readonly serviceCidr: string;
   readonly dnsIp: string;
   readonly clusterDomain: string;
-  /** Present if the control-plane nodes have kubeadm's files. The static pods of labs from earlier versions have JSON manifests. */
+  /** Set if the control-plane nodes use kubeadm's file layout. Labs from earlier versions use JSON static pod manifests instead. */
   readonly layout?: 'kubeadm' | undefined;
   /** Present if the user installs the CNI plugin. */
   readonly cni?: 'none' | undefined;
@@ -174,7 +174,7 @@ export interface JoinInfo extends NodeEnvironment {
   readonly registryForward?: string | undefined;
 }
 
-/** In the plan of a node that joined another lab, this describes that lab. */
+/** Describes the lab that a node has joined. It is stored in the plan of that node. */
 export interface JoinedLab extends JoinInfo {
   /** The URL of the lab's API as the node reaches it, `https://host:port`. */
   readonly server: string;

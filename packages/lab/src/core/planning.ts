@@ -38,9 +38,9 @@ export interface LabRequest extends LabBasics {
   readonly ipFamily?: LabIpFamily | undefined;
   /** Whether the control plane runs as static pods on nodes of its own. `nodes` then counts the other nodes. */
   readonly controlPlanePods?: boolean | undefined;
-  /** For a new lab, these replace the names, labels and taints of the first control-plane nodes. */
+  /** Overrides the names, labels and taints of the control-plane nodes, in order. Only used for a new lab. */
   readonly controlPlaneSettings?: readonly NodeSettings[] | undefined;
-  /** These replace an existing lab's choices. If absent, the choices are unchanged. */
+  /** Selects upstream programs, an external etcd and extra flags. If absent, an existing lab keeps its current settings. */
   readonly parts?: PartChoices | undefined;
 }
 
@@ -71,7 +71,7 @@ const PORTS: Readonly<Record<MemberKind, Readonly<Record<string, number>>>> = {
   dashboard: { http: 6480, metrics: 9103 },
 };
 
-/** For each kind of member, the last byte of its first address. Nodes come last, because there may be many of them. */
+/** The last octet of the first IP address for each kind of member. Nodes have the highest range, because there may be many of them. */
 const ADDRESS_BASE: Readonly<Record<MemberKind, number>> = {
   etcd: 10,
   apiserver: 20,
@@ -179,7 +179,7 @@ function optionsOf(request: LabRequest): LabOptions {
   return { ...Object.fromEntries(given), ...kubeProxyOptionsOf(request) };
 }
 
-/** The lowest free numbers of the kind. The number of a removed member is used again. */
+/** Returns the `count` lowest unused indexes for this kind of member. The index of a removed member is reused. */
 function freeIndexes(plan: LabPlan, kind: MemberKind, count: number): number[] {
   const taken = new Set(membersOf(plan, kind).map(({ index }) => index));
   const free: number[] = [];
@@ -278,7 +278,7 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   return { ...moved, members: plan.members.map(move) };
 }
 
-/** Builds a request that reserves the resources for this plan: the same number of ports, and the node ports that the user specified. */
+/** Converts a plan back into a request with the same members and node settings, so that the ports it needs can be reserved. */
 export function requestOf(plan: LabPlan, name: string): LabRequest {
   const count = (kind: 'node' | 'etcd' | 'apiserver') => membersOf(plan, kind).length;
   return {

@@ -1,8 +1,11 @@
 import type { DriverName, MemberKind } from './plan.ts';
 
-/** Up to this many nodes, each gets its own process, so that users can find it with `ps` and send it signals. */
+/** In a lab with up to this many nodes, each node has its own process, which users can find with `ps` and send signals to. */
 const OWN_PROCESSES_MAX = 5;
-/** With this size, a thousand nodes use up to four cores, and a crashed process does not take down enough nodes to slow down evictions. */
+/**
+ * With this many nodes per process, a thousand nodes can use four cores. If one process crashes, the share of unhealthy nodes stays below
+ * the threshold at which evictions slow down.
+ */
 const NODES_PER_PROCESS = 250;
 
 /** The members of a light lab run in the supervisor's process, because each extra process would add a third to the lab's memory. */

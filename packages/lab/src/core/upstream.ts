@@ -64,12 +64,12 @@ export function readParts(words: readonly string[], where: string): Part[] {
   return PARTS.filter((part) => parts.includes(part));
 }
 
-/** The message for a feature that upstream's program lacks. `what` completes "only kubelab's own …". */
+/** Returns the error message for a feature that the upstream program lacks. `what` is appended after "only kubelab's own". */
 export function onlyOwnPart(plan: { readonly name: string }, part: Part, what: string): string {
   return `lab "${plan.name}" runs upstream's ${PROGRAM_NAMES[part]}, and only kubelab's own ${what}`;
 }
 
-/** The flags that connect the lab's members. Overriding them would break the lab, or expose it to other machines. */
+/** Flags that members need in order to reach each other. Overriding them would break the lab, or expose it to other machines. */
 const SERVING = ['bind-address', 'secure-port'];
 const SET_BY_LAB: Readonly<Record<Part, readonly string[]>> = {
   etcd: [

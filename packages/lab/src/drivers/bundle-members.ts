@@ -23,7 +23,7 @@ const FILE_TIME_MS = 2000;
 /** Rebuilds the bundles that lab members run from, if the checkout's sources have changed since the last build. */
 export async function bundleMembers(): Promise<void> {
   if (process.env['KUBELAB_SOURCES'] !== undefined || !existsSync(BUNDLER)) return;
-  // The `kubelab` script only runs this bundle if the sources have not changed.
+  // If this process runs from the bundle, the `kubelab` script has already checked that the bundles are up to date.
   if (process.argv[1] === join(BUNDLES, 'current/kubelab.js')) return;
   const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();
@@ -46,8 +46,8 @@ async function runBundler(hash: string): Promise<void> {
   try {
     await promisify(execFile)(process.execPath, words);
   } catch (error) {
-    // npm does not install the bundler if NODE_ENV is production, and a checkout may be read-only. Processes started here inherit the
-    // variable and run from the sources.
+    // Bundling can fail because npm skips the bundler if NODE_ENV is production, or because the checkout is read-only. Child processes
+    // inherit this variable, so they run from source instead.
     process.env['KUBELAB_SOURCES'] = '1';
     const { stderr = '' } = error as { readonly stderr?: string };
     process.stderr.write(

@@ -3,7 +3,7 @@ import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import type { LabFolder, LabState } from '../folder/folder.ts';
 import type { Place } from '../saves/volume-archive.ts';
 
-/** The socket of a Docker engine on its node. */
+/** The path of the Docker socket inside a node. */
 export const DOCKER_SOCKET = '/run/docker.sock';
 
 export type MemberState = 'running' | 'paused' | 'restarting' | 'down';
@@ -102,7 +102,7 @@ export interface Driver {
   destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;
 }
 
-/** A lab with its driver. Every command except the first `up` works on it. */
+/** A lab together with its driver. All commands operate on this type, except the `up` that creates the lab. */
 export interface OpenLab extends DriverLab {
   readonly state: LabState;
   readonly driver: Driver;

@@ -74,8 +74,8 @@ async function kubeadmPodFiles(lab: DriverLab, member: MemberPlan, program: PodP
 }
 
 /**
- * Writes the script that has the name of upstream's program and starts kubelab's component. It runs Node.js through a link of that name in
- * the member's folder, so that both an administrator and the drivers can find the process in the output of `ps`.
+ * Writes a launcher script that is named after the upstream program but starts kubelab's component. The script runs Node.js through a link
+ * with the same name, so that administrators and drivers can find the process by that name in `ps`.
  */
 async function writeLauncher(
   { folder }: DriverLab,

@@ -69,8 +69,8 @@ export abstract class ProcessDriver implements Driver {
   }
 
   /**
-   * Local processes share the host's network, so the member is told to close its connections and open no new ones. It also checks the file
-   * when it starts, so it stays cut off after a restart.
+   * Simulates a network partition. Local processes share the host's network, so a marker file tells the member to close its connections and
+   * open no new ones. The member also checks for the file at startup, so it stays cut off after a restart.
    */
   async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (isPart(member.kind) && isUpstream(lab.plan, member.kind))
@@ -132,7 +132,7 @@ export abstract class ProcessDriver implements Driver {
     return this.shellCommand(lab, node, [command, ...args]);
   }
 
-  /** Members are processes of this machine, so commands run in the folder with their data. Only nodes in namespaces differ. */
+  /** Runs the command on the host, in the member's data folder. The `netns` driver handles its nodes differently. */
   shellCommand(lab: DriverLab, { name }: MemberPlan, args: readonly string[]): Promise<readonly string[]> {
     return Promise.resolve(['sh', '-c', 'cd "$0" && exec env "$@"', lab.folder.data(name), ...args]);
   }

@@ -24,7 +24,7 @@ export function nodeConfigFolder(lab: DriverLab, node: string): string {
   return join(lab.folder.data(node), 'etc/kubernetes');
 }
 
-/** Wraps a command so that it runs on a running node, for nodes that do not see the changes that this machine makes to their files. */
+/** Wraps a command so that it runs inside a node. This is needed if a running node does not see file changes made from the host. */
 export type OnNode = (words: readonly string[]) => readonly string[];
 
 /** The generated files of a static pod. */
@@ -104,7 +104,7 @@ export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
 class NodeConfig {
   /** A folder on the same file system that is not part of `/etc/kubernetes`. */
   readonly #privateFolder: string;
-  /** This file exists while kubelab has moved the member's manifest away. */
+  /** A marker file that shows that kubelab itself, and not the user, has moved the member's manifest away. */
   readonly stopMark: string;
   readonly #folder: string;
   readonly #onNode: OnNode | undefined;
@@ -116,7 +116,7 @@ class NodeConfig {
     this.#onNode = onNode;
   }
 
-  /** The path of the list of digests that the file's generated versions have. */
+  /** Returns the path of the record that lists the digest of every generated version of `file`. */
   recordOf(file: string): string {
     return join(this.#privateFolder, `${file}.sha256`);
   }

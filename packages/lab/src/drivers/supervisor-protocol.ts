@@ -30,7 +30,7 @@ export function askSupervisor(
       text === '' ? resolve(undefined) : resolve(JSON.parse(text) as SupervisorReply),
     );
     connection.on('error', (error) => {
-      // The last two errors come from a supervisor that is just exiting.
+      // ECONNRESET and EPIPE mean that the supervisor is exiting.
       if (hasCode(error, 'ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE')) resolve(undefined);
       else reject(error);
     });

@@ -168,7 +168,10 @@ function listenError(port: number): Promise<string | undefined> {
   });
 }
 
-/** The claims of labs in the same home. A stopped lab keeps its ports and its network, even if /tmp was emptied. */
+/**
+ * Returns the ports and networks of the other labs in the same home folder. They are read from the labs' state files, so that a stopped lab
+ * keeps them even if its claim file in /tmp was deleted.
+ */
 async function neighbours(own: LabFolder): Promise<Claim[]> {
   const names = (await labNames()).filter((name) => name !== own.name);
   const folders = names.map((name) => new LabFolder(name));

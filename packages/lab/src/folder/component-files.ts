@@ -19,7 +19,7 @@ import type { DriverLab } from '../drivers/driver.ts';
 const FILE_FIELDS =
   'path|kubeConfigFile|certificate-authority|client-certificate|client-key|(?:ca|cert|key)File|endpoint';
 const REFERENCE = new RegExp(`(\\b(?:${FILE_FIELDS})["']?\\s*:\\s*["']?(?:unix://)?)([^\\s"',}]+)`, 'g');
-/** An admission configuration names a plugin's file, which names a kubeconfig, which names a certificate. */
+/** The maximum depth of file references. A long chain is: admission configuration, plugin configuration, kubeconfig, certificate. */
 const DEPTH_MAX = 4;
 
 interface Place {
@@ -51,8 +51,8 @@ export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<
 }
 
 /**
- * The host file that a process can use in place of `path`. If the file refers to other mounted files, this is a copy at `copy` in which
- * their paths are replaced. Otherwise it is the user's own file, so that the component sees changes to it.
+ * Returns the host path that a process should use instead of `path`. If the file refers to other mounted files, it is copied to `copy` with
+ * those references rewritten. Otherwise the user's original file is used, so that the component sees changes to it.
  */
 async function usableFile(path: string, copy: string, place: Place, depth = 0): Promise<string | undefined> {
   const mount = mountAt(place.mounts, path);

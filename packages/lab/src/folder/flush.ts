@@ -14,7 +14,7 @@ export async function flushFolder(path: string): Promise<void> {
  */
 export async function flushLab(lab: OpenLab): Promise<void> {
   const { hasContainers, keepsDataInVolumes } = describeLab(lab.plan);
-  // Without containers there are no image layers to lose, and tests create such labs by the dozen.
+  // Skip labs without containers: they have no image layers to lose, and flushing would slow down the many tests that create them.
   if (!hasContainers) return;
   await flushFolder(lab.folder.path);
   if (!keepsDataInVolumes) return;

@@ -7,7 +7,10 @@ import { claimsPathOf } from './claims.ts';
 
 type Activity = 'creating' | 'removing';
 
-/** Runs `remove` while no other process is removing the lab in `folder`. It does not wait for a creation, which may be stuck. */
+/**
+ * Runs `remove` under a lock that excludes other removals of the lab. It does not wait for a process that is creating the lab, because that
+ * process may be stuck.
+ */
 export async function withRemovalLock<T>(
   folder: string,
   onWait: (pid: number) => void,

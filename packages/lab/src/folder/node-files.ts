@@ -80,13 +80,13 @@ export function engineSettings(
 /** The settings of each node by its name. The file is in the images folder, which the image server's container can also read. */
 const MARKS_FILE = 'node-marks.json';
 
-/** Records the nodes' labels and taints, for saves and for a Node that is deleted and registers again. */
+/** Records the nodes' labels and taints, so that saves can include them and a deleted Node gets them back when it registers again. */
 export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
   const marks = membersOf(plan, 'node').map((member) => [member.name, marksOf(plan, member)]);
   await writeFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
 }
 
-/** Empty until `up` has labelled the nodes itself. */
+/** Returns the recorded labels and taints by node name. The result is empty until `kubelab up` has labelled the nodes. */
 export async function recordedMarks(images: string): Promise<Readonly<Record<string, NodeMarks>>> {
   return JSON.parse(await readFile(join(images, MARKS_FILE), 'utf8').catch(() => '{}')) as Record<
     string,

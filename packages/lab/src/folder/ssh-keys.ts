@@ -4,7 +4,7 @@ import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LabFolder } from './folder.ts';
 
-/** Gives a node the lab's two SSH keys, for root and for the servers, and creates them if needed. The node derives the public keys. */
+/** Copies the lab's SSH host key and root's SSH key to a node, and creates them first if needed. The node derives the public keys. */
 export async function writeSshKeys(folder: LabFolder, node: string): Promise<void> {
   await mkdir(join(folder.config(node), 'pki'), { recursive: true, mode: 0o700 });
   for (const file of ['pki/ssh-root.key', 'pki/ssh-host.key']) {

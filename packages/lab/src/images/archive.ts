@@ -162,7 +162,7 @@ const MAGIC: readonly (readonly [hex: string, kind: Packing])[] = [
   ['425a68', 'bzip2'],
 ];
 
-/** Checks the archive, and returns the path of the plain tar, which is in `scratch` if the archive was packed. */
+/** Validates the archive and returns the path of the uncompressed tar. A compressed archive is decompressed into `scratch`. */
 async function unpack(path: string, scratch: string): Promise<string> {
   const start = await firstBytes(path, 6);
   const kind = MAGIC.find(([hex]) => start.startsWith(hex))?.[1];

@@ -11,7 +11,7 @@ export interface TarRules {
   readonly bytesMax: number;
   /** Whether the entry is pod data, which may be a device or a link to anywhere. Only pods follow such links. */
   readonly isOfPods?: (name: string) => boolean;
-  /** Whether other entries may be symbolic links to places inside the archive. */
+  /** Whether entries other than pod data may be symbolic links, provided that they point inside the archive. */
   readonly mayLinkInside?: boolean;
   /** The rules for an entry that is a tar itself. */
   readonly inner?: (name: string) => TarRules | undefined;

@@ -13,7 +13,7 @@ export interface ProcessSpec {
    * together.
    */
   readonly cgroup?: string | undefined;
-  /** Whether the process is in its process manager's process group and dies with it. Otherwise it has a group of its own. */
+  /** If true, the process stays in the process manager's process group and dies with the manager. Otherwise it gets its own group. */
   readonly sharesGroup?: boolean | undefined;
   /** The time that the process has for its shutdown before it is killed. The default is 10 s. */
   readonly stopTimeoutMs?: number | undefined;

@@ -8,9 +8,9 @@ type Digests = Readonly<Record<string, string>>;
 export type DigestsByPlace = Readonly<Record<string, Digests>>;
 
 /**
- * First recovers from a killed reset, whose staging folder may hold the only copy of a volume. A reset passes its own staging folder as
- * `$1`, and the other staging folders are removed. A save removes none, because it may be the undo save of a reset that has already staged
- * its files.
+ * A script that prints a digest of each volume. It first moves back any volume that a killed reset left in its staging folder. A reset
+ * passes its own staging folder as `$1`, and the script removes all others. A save passes no `$1` and removes none, because the save may be
+ * part of a reset that has already staged its files.
  */
 const DIGESTS = `[ -e "$0" ] || exit 0
 cd "$0" || exit 2
@@ -102,7 +102,7 @@ export class VolumeRestore implements AsyncDisposable {
     });
   }
 
-  /** Takes the result of the last `stage`. No pod may use these volumes, because its mount would keep the old folder. */
+  /** Swaps in the volumes that the last `stage` call returned. No pod may be using them, because its mount would keep the old folder. */
   async swap(changed: readonly ChangedVolumes[]): Promise<void> {
     await atEach(changed, async ({ place, handles }) => {
       this.#staged.delete(place.name);

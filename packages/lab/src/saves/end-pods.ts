@@ -11,8 +11,8 @@ const SILENCE_MS = 30_000;
 export const POLL_MS = 20;
 
 /**
- * Marks the pods as deleted, without their finalizers, and waits until their kubelets have removed containers and mounts and then the pods
- * themselves. `nodes` are those whose kubelets are known to run.
+ * Marks the pods as deleted and removes their finalizers. Then waits until the kubelets have cleaned up the containers and mounts, and have
+ * deleted the Pod objects. `nodes` lists the nodes whose kubelets are known to be running.
  */
 export async function endPods(
   store: StoreGateway,

@@ -47,14 +47,14 @@ async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[
   await inTurns(paused, (member) => driver.resume(lab, member));
   if (lab.state.down.length > 0) await setDown(lab, (names) => names.filter((name) => except.includes(name)));
   if (down.length > 0) await driver.clearLeftovers(lab);
-  // A node may be new, or the machine may have been restarted.
+  // Prepare certificates, files and networks again, because a node may be new or the machine may have been restarted.
   if (managesMembers && down.some(({ kind }) => kind === 'node')) {
     await ensurePki(lab);
     await writeNodeFiles(lab);
     await driver.prepare(lab, () => undefined);
   }
-  // Reconnect processes before starting them, because the signal would kill one that is still starting. Containers have to be running
-  // before they can be reconnected.
+  // Members that are processes are reconnected before the start, because the reconnect signal would kill a process that is still starting.
+  // Containers are reconnected after the start, because they have to be running.
   if (hasSupervisor) await reconnect();
   if (down.length > 0) await driver.start(lab, down);
   if (!hasSupervisor) await reconnect();

@@ -4,14 +4,14 @@ import { type MemberPlan, membersOf } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { run } from '../run.ts';
 
-/** An archive for each node by its name. Two archives are equal if the configurations are. */
+/** The configuration archive of each node, keyed by node name. Equal configurations produce identical archives. */
 export type NodeConfigurations = Readonly<Record<string, string>>;
 
 const MACHINE = ['bash', '/kubelab/packages/node/src/systemd/machine.sh'];
-/** The script first waits for the node to boot. */
+/** The timeout for `machine.sh`. It is long, because the script first waits for the node to boot. */
 const MACHINE_MS = 240_000;
 
-/** `nodes` has the prefix that runs a command on each node. Undefined if there are none. */
+/** Reads the configuration archive of each node, using the command prefix `via`. Returns undefined if `nodes` is empty. */
 export async function readConfigurations(
   nodes: readonly { readonly name: string; readonly via: readonly string[] }[],
 ): Promise<NodeConfigurations | undefined> {

@@ -16,12 +16,15 @@ import { type StoreGateway, StoreRefusal } from './store-gateway.ts';
 const ANSWER_MS = 30_000;
 const POLL_MS = 100;
 /**
- * How far to advance the revision if etcd cannot be read. It may have been far ahead of its last known revision, for example after a backup
- * was restored.
+ * How far the revision is advanced when etcd is rebuilt. If the old etcd cannot be read, its real revision may be far ahead of the last
+ * known one, for example after a backup was restored.
  */
 const REVISIONS_BEYOND = 100_000_000_000;
 
-/** The file `.renewal` beside the saves. Until `isDone`, some members may have the new data and others the old. */
+/**
+ * The progress of an etcd rebuild, stored in `.renewal` next to the saves. Until `isDone` is true, some etcd members may still have the old
+ * data.
+ */
 interface Renewal {
   readonly revision: number;
   readonly isDone: boolean;

@@ -93,8 +93,8 @@ export async function resetLab(
     return outcome;
   };
 
-  // etcd may be down only because a node's configuration was edited. In that case, check etcd before restoring the configuration only if
-  // the undo save needs it.
+  // If a node's configuration was edited, that may be why etcd is down. So etcd is checked after the configuration is restored, and is only
+  // checked here as well if the undo save needs it.
   const edited = await changedNodes(lab, save.configurations);
   let fault = edited.length > 0 && undo === undefined ? undefined : await findEtcdProblem(lab, store);
   const changesMore = changed.length + later.length + removedNodes(lab, save).length + edited.length > 0;

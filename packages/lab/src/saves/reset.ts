@@ -42,7 +42,7 @@ export interface ResetOptions {
   readonly saved: Objects;
   /** If absent, volume data is not restored. */
   readonly files?: VolumeRestore;
-  /** The members that were brought back for this reset, which began at `sinceMs`. */
+  /** The members that were started, resumed or reconnected for this reset. `sinceMs` is the time at which that began. */
   readonly revived: readonly Revived[];
   readonly sinceMs: number;
   readonly restartsPods: boolean;
@@ -54,7 +54,7 @@ export interface ResetOutcome {
   readonly objectCount: number;
   readonly startedPodCount: number;
   readonly volumeCount: number;
-  /** The keys that a client changed again each time they were restored. */
+  /** The keys that could not be restored, because a client overwrote them after every attempt. */
   readonly contested: readonly string[];
 }
 
@@ -80,7 +80,7 @@ export class Reset {
   #nodes: ReadonlySet<string> = new Set();
   /** The revision of etcd before the first write of this reset. */
   #firstRevision: number | undefined;
-  /** Restarts the controllers. It is set while they are down. */
+  /** A function that restarts the controllers. It is only defined while the reset has stopped them. */
   #release: (() => Promise<void>) | undefined;
 
   constructor(options: ResetOptions) {
@@ -146,7 +146,9 @@ export class Reset {
     }
   }
 
-  /** Restores all objects except the pods that have to start, and terminates the pods that differ. Returns the differences. */
+  /**
+   * Restores all objects except pods that have to be created, and terminates the pods that differ from the save. Returns the differences.
+   */
   async #clear(beforePods?: () => Promise<void>): Promise<Differences> {
     const { store } = this.#options;
     let found = await this.#compare();

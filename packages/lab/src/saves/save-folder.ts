@@ -175,7 +175,7 @@ export class SaveFolder {
     await this.#sweep(replaced);
   }
 
-  /** Whether the lab is new and has not been ready yet. */
+  /** Whether the automatic first save is still pending, because the new lab has not become ready yet. */
   get isFirstDue(): boolean {
     return existsSync(this.#dueFile);
   }
@@ -226,8 +226,8 @@ export class SaveFolder {
   }
 
   /**
-   * Removes the data of saves that were replaced, deleted or never finished. While a save's file is unreadable, any folder may be its data,
-   * so only the `known` ones are removed.
+   * Removes the data folders of saves that were replaced, deleted or never finished. If a save's file is unreadable, there is no way to
+   * tell which folder it uses, so only the folders in `known` are removed.
    */
   async #sweep(...known: readonly unknown[]): Promise<void> {
     const used = new Set<unknown>();

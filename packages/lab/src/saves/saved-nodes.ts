@@ -32,7 +32,7 @@ export function removedNodes({ plan }: OpenLab, save: Save): string[] {
   return Object.keys(save.nodes).filter((name) => !present.has(name));
 }
 
-/** Plans the removed nodes again, with their settings. They are not started here. */
+/** Adds the nodes that were removed since the save back to the plan, with their saved settings. It does not start them. */
 export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLab> {
   const { plan, folder } = lab;
   const request = {

@@ -27,7 +27,10 @@ export interface Target {
   readonly changesMore: boolean;
 }
 
-/** Exists while a reset is unfinished. During an undo, it names the save that becomes `before-reset` at the end. */
+/**
+ * A marker file that exists until a reset has finished. During an undo, it contains the name of the save that is renamed to `before-reset`
+ * at the end.
+ */
 const UNFINISHED = '.unfinished';
 
 /** Runs a reset. Without options it saves nothing. `undo` in the result names the save that undoes it, if one was made. */

@@ -9,9 +9,9 @@ export interface Place {
   /** The name in archives and messages: a node's name, or `shared`. */
   readonly name: string;
   readonly path: string;
-  /** The prefix that runs a command where the folder is, such as `docker exec`. */
+  /** A command prefix, such as `docker exec`, for running a command that can access the folder. */
   readonly via: readonly string[];
-  /** True if it is known to be empty, which saves starting a process. */
+  /** True if the folder is known to be empty, so that no process has to be started to read it. */
   readonly isEmpty?: boolean;
 }
 

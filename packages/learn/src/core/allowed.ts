@@ -54,7 +54,7 @@ function longForm(word: string): string {
   return value === undefined ? long : `${long}=${value}`;
 }
 
-/** Whether the command only displays something. Other commands are allowed to finish if their caller disconnects. */
+/** Whether the command is read-only, and can therefore be interrupted if its caller disconnects. Other commands run to completion. */
 export function isInterruptible([verb = '', ...rest]: readonly string[]): boolean {
   return ['status', 'logs', 'why', 'trace'].includes(verb) || rest.includes('--watch=true');
 }

@@ -10,7 +10,7 @@ const SUMMARIES: Readonly<Record<Help, RegExp>> = {
   hint: /hint|\btip/i,
 };
 const SHELL = /^(bash|sh|shell|zsh|console)$/;
-/** Outside a solution, such blocks mostly show output. */
+/** Matches the language of plain-text code blocks. Outside a solution, they usually show output rather than commands. */
 const PLAIN = /^(|plain|text)$/;
 const APPLIED_FILE = /\b(?:apply|create|replace)\b[^\n|;&]{0,100}? -f ([\w./~-]{1,200}\.ya?ml)(?=\s|$)/;
 const EDITED_FILE = /^[ \t]*(?:vim?|nano) ([\w./~-]{1,200}\.ya?ml)\s*(?![^])/m;
@@ -65,8 +65,8 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
 }
 
 /**
- * The file to save a manifest in: one that was just opened in an editor and is used later, or one
- * that the following commands apply but never create.
+ * Guesses the file name for a manifest in the text. If the preceding command opens a file in an editor and a later command uses that file,
+ * it is chosen. Otherwise it is the file that the next commands apply without creating it.
  */
 function fileFor(before: string, later: readonly string[]): string | undefined {
   const [, edited] = EDITED_FILE.exec(before) ?? [];

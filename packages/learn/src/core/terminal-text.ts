@@ -69,7 +69,7 @@ function block(element: TextElement, columns: number): string {
   }
 }
 
-/** Replaces the spaces in inline code until the lines are wrapped. */
+/** A placeholder for spaces in inline code, so that line wrapping does not split the code. */
 const KEPT_SPACE = '\ue001';
 
 function inline(node: TextNode): string {

@@ -22,8 +22,8 @@ done
 chmod 1777 "$files/tmp" "$files/var/tmp"
 mkdir -p /home /opt /var/tmp /mnt /srv /etc/kubernetes/manifests
 
-# Lessons also create static pods and folders such as /data. The first lesson lists the node's original entries, in a file that is
-# discarded when the node's image changes.
+# Lessons also create static pods and folders such as /data. To find them, the node's original entries are recorded in a file before the
+# first lesson. That file is discarded when the node's image changes.
 first=/var/lib/lesson-first-files
 list() {
   find / /mnt /srv /etc/kubernetes/manifests -mindepth 1 -maxdepth 1
@@ -31,7 +31,7 @@ list() {
 }
 [ -f $first ] || list >$first
 list | grep -vxF -f $first | while IFS= read -r path; do
-  # Mounts do not belong to the node, so they are kept.
+  # Skip mount points, because their content is not the node's own.
   grep -qF " $path" /proc/self/mountinfo || find "$path" -xdev -delete
 done
 

@@ -28,13 +28,16 @@ export interface Tutor {
   readonly feed: ViewFeed;
 }
 
-/** One end of the tutor's connections: the dashboard, or the relay within the lab. */
+/** A client of the tutor: either the dashboard or the relay inside the lab. */
 export interface Caller {
   /** Only the user at the dashboard can agree to run a lesson. A call from the lab may come from a lesson's script. */
   readonly mayConsent: boolean;
   /** The dashboard receives text. The lab receives raw bytes, encoded as one character each. */
   readonly encoding: 'utf8' | 'latin1';
-  /** The text of `end` is empty, a non-zero exit code, or an error message. Resolves when the connection can take more data. */
+  /**
+   * Sends an event, and resolves when the connection can take more data. For an `end` event, `text` is empty on success, and otherwise the
+   * exit code or an error message.
+   */
   send(event: {
     readonly id: number;
     readonly kind: 'data' | 'error' | 'end';
@@ -98,7 +101,7 @@ export class Calls {
         const words = allowedCommand(query.getAll('word'), lab.plan.name);
         const trusted = query.get('trust');
         if (trusted !== null && this.#caller.mayConsent) addTrusted(trusted, lab.plan.driver);
-        // Only the dashboard's buttons send quiet calls.
+        // Only the dashboard's buttons set the `quiet` parameter.
         if (query.has('quiet') && words[0] === 'learn') {
           void this.#press(id, words);
           return { end: () => undefined };
@@ -127,7 +130,7 @@ export class Calls {
     }
   }
 
-  /** Like a command, a button finishes its work even if the caller disconnects. */
+  /** Runs the action of a dashboard button. The action runs to completion even if the caller disconnects. */
   async #press(id: number, words: readonly string[]): Promise<void> {
     const tell = (text: string) =>
       void (this.#open.has(id) && this.#caller.send({ id, kind: 'error', text }));

@@ -26,7 +26,7 @@ export class ViewFeed {
     if (this.#pages.size === 1) {
       this.#stop = new AbortController();
       void this.#repeat(POLL_MS, () => this.#look());
-      // The check fails while the lesson is not ready, which the view already shows.
+      // Errors are ignored: `check` throws while the lesson is not ready, and the view already shows that state.
       void this.#repeat(CHECK_PAUSE_MS, () => check(this.#lab).catch(() => undefined));
     }
     return () => {

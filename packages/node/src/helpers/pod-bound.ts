@@ -15,7 +15,7 @@ export class PodBoundHelper {
     this.#run = run;
   }
 
-  /** Takes the uids of all the helper's pods on this node. */
+  /** Starts, restarts or stops the helper as needed. `uids` lists all pods on this node that represent the helper. */
   follow(uids: readonly string[]): void {
     const hasNewPod = uids.some((uid) => !this.#uids.has(uid));
     this.#uids = new Set(uids);

@@ -42,7 +42,8 @@ mount --bind /run/kubelab/boot_id /proc/sys/kernel/random/boot_id
   exec journalctl --boot --follow --no-tail --all --output=cat --unit=kubelet --unit=containerd --unit=kubelab-node
 ) &
 
-# A privileged container has these capabilities. The variable "container" makes systemd skip the setup of a real machine.
+# Drop these capabilities, which a privileged container would have. The variable "container" tells systemd to skip the setup that only a
+# real machine needs.
 without=-sys_time,-sys_module,-sys_boot
 # On cgroup v1, systemd would also mount the v2 hierarchy, in which the container may have no cgroup of its own.
 exec setpriv --bounding-set=$without --inh-caps=$without \

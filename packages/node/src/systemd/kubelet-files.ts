@@ -72,7 +72,7 @@ const OWN_FLAGS = new Set([
   'missing-cgroup-controllers',
 ]);
 
-/** The shell script that exports kubelab's own settings for the kubelet, and these other variables. */
+/** Returns a shell script that exports the kubelet's kubelab-specific settings, and the variables in `others`. */
 export function kubeletEnvironment(
   settings: FlagValues,
   others: Readonly<Record<string, string | undefined>>,

@@ -9,7 +9,7 @@ import type { Member } from './member.ts';
 interface Watched {
   raft: Member['raft'];
   status: Status;
-  /** The member's log as it was handed out, by index (compacted entries included). */
+  /** The member's log, rebuilt from the entries in its Readies and keyed by index. It includes compacted entries. */
   log: Map<number, Entry>;
 }
 

@@ -10,7 +10,7 @@ export interface EtcdClientOptions {
   /** `https://etcd-1:2379`, …: the first one that answers is used until it fails. */
   readonly endpoints: readonly string[];
   readonly tls?: ClientTls;
-  /** The user to log in as, for stores with authentication enabled. */
+  /** The user to log in as, if etcd has authentication enabled. */
   readonly user?: EtcdUser;
   readonly log: Logger;
   readonly clock: Clock;
@@ -36,7 +36,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const READ_ATTEMPT_MS = 4000;
 /** A member that has not answered any call for this long is suspect: new calls go to the next one. */
 const SUSPECT_MS = 1500;
-/** Time limit of one attempt at a write while there is no connection yet. */
+/** The timeout for one write attempt while the connection is not established yet. */
 const CONNECT_ATTEMPT_MS = 2000;
 const BACKOFF_MIN_MS = 25;
 const BACKOFF_MAX_MS = 400;

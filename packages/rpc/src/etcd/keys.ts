@@ -9,7 +9,7 @@ export function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8');
 }
 
-/** As `rangeEnd`: every key from `key` on. */
+/** Pass this as `rangeEnd` to select all keys greater than or equal to `key`. */
 export const FROM_KEY: Uint8Array = Uint8Array.of(0);
 
 /** The `rangeEnd` that selects all keys that start with `prefix`. It increments the last byte that is below 0xff. */

@@ -81,7 +81,7 @@ export class WatchStream {
     this.#connect();
   }
 
-  /** Requests a progress notification. `onProgress` is called once everything up to that revision has been delivered. */
+  /** Requests a progress notification. `onProgress` is called with a revision once all events up to that revision have been delivered. */
   requestProgress(): void {
     this.#isProgressWanted = !this.#isCreated;
     if (this.#isCreated) this.#stream?.write({ progressRequest: {} });
@@ -192,7 +192,7 @@ export class WatchStream {
   }
 }
 
-/** Errors that every other endpoint would return too. */
+/** Status codes that are not retried, because every other endpoint would return the same error. */
 const FINAL_CODES = new Set<number>([
   StatusCode.UNAUTHENTICATED,
   StatusCode.PERMISSION_DENIED,

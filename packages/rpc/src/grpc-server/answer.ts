@@ -113,7 +113,7 @@ export class Answer implements Sender {
     this.#frames = [];
     this.#frameBytes = 0;
     if (trailers === undefined) {
-      // There may be room again, because data written before this chunk may have been sent while the chunk waited.
+      // The stream's buffer may have drained while this chunk was queued, so notify a waiting writer if there is room again.
       if (stream.write(chunk)) this.#onDrain();
       else this.#awaitDrain();
       return;

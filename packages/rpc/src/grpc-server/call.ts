@@ -110,7 +110,7 @@ export abstract class Call<M extends Method> implements CallInfo, MessageReceive
     if (!this.isOver) this.answer.end(OK_TRAILERS);
   }
 
-  /** Ends the call with the status that belongs to `error`. */
+  /** Converts `error` to a gRPC status, and ends the call with that status. */
   protected fail(error: unknown): void {
     if (!this.isOver) this.answer.end(trailersOf(rpcErrorFrom(error)));
   }

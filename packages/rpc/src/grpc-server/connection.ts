@@ -48,7 +48,7 @@ export class Connection {
   #unreadBytes = 0;
   /** Calls that wait until the client has read some of its responses. */
   #waiting: (() => void)[] = [];
-  /** Streams that got their response before the client half-closed them. `#lingeredLong` holds those from the previous period. */
+  /** Streams that were answered before the client half-closed them. Each call of `closeLingering` moves them to `#lingeredLong`. */
   #lingering = new Set<ServerHttp2Stream>();
   #lingeredLong = new Set<ServerHttp2Stream>();
   #pingTimer: NodeJS.Timeout | undefined;
@@ -159,7 +159,7 @@ export interface Identity {
   readonly commonName: string | undefined;
 }
 
-/** Read once for each connection, because sockets lose this information when they close. */
+/** Reads the client's address and certificate. Called once per connection, because a socket loses this information when it closes. */
 function identityOf(socket: Socket | TLSSocket): Identity {
   const peer = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`;
   // Check the value, because an HTTP/2 session exposes its socket as a proxy on which `in` does not work.

@@ -111,7 +111,7 @@ const AUTHORITY = 1;
 /** The bytes of `:authority`, if the header has a literal value. */
 function authorityIn(block: Buffer): { readonly value: Buffer; readonly isHuffman: boolean } | undefined {
   let at = 0;
-  /** Reads an integer whose first byte shares its upper bits with flags (RFC 7541, 5.1). */
+  /** Reads an HPACK integer. The upper bits of its first byte hold flags and are ignored (RFC 7541, 5.1). */
   const integer = (bits: number): number => {
     const max = 2 ** bits - 1;
     let value = (block[at++] ?? 0) & max;

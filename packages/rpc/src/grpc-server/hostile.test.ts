@@ -126,7 +126,7 @@ describe('a gRPC server keeps serving', () => {
       );
       if (!isTaken) await Promise.race([once(socket, 'drain'), once(socket, 'close')]);
     }
-    // Only the disconnection is certain. The GOAWAY frame may be lost, as the client is still sending.
+    // Only wait for the disconnect. The GOAWAY frame may be lost, because the client is still sending.
     await received;
     await assertLives();
   });
@@ -163,7 +163,7 @@ describe('a gRPC server keeps serving', () => {
     );
     await eventually('the first calls', () => Promise.resolve(events.length > 0));
     await new Promise((resolve) => setTimeout(resolve, 200));
-    // The server may only have answered the calls that arrived before it knew how large the responses are.
+    // The server must hold back most calls. It only answers those that arrived before it knew how large the responses are.
     assert.ok(events.length <= 110, `${events.length} answers of ${STATUS_BYTES} bytes for one client`);
     await assertLives();
     session.settings({ initialWindowSize: 2 ** 20 });

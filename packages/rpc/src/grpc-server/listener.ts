@@ -106,7 +106,10 @@ export class Listener {
     const stop = this.#readHandshake(socket, look, () => socket.destroy());
   }
 
-  /** Passes a plain-text HTTP/2 connection on once its first headers have been checked. `received` is what followed the preface. */
+  /**
+   * Checks the first headers of a plain-text HTTP/2 connection, then passes the socket to `onHttp2`. `received` holds the bytes that
+   * arrived after the preface.
+   */
   #checkFirstFrames(socket: net.Socket, received: Buffer): void {
     const frames = new FirstFrames();
     const act = (verdict: Verdict): void => {

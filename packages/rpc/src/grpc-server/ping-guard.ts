@@ -1,6 +1,6 @@
 /** Number of early pings that are tolerated. */
 const STRIKES_MAX = 2;
-/** The shortest interval that gRPC allows a client without calls. */
+/** The minimum ping interval that gRPC allows for a client with no active calls. */
 const IDLE_PING_MIN_MS = 2 * 60 * 60 * 1000;
 
 /**

@@ -39,7 +39,7 @@ export async function serveBatches(
   async function responseTo(request: BatchRequest, call: CallInfo): Promise<Partial<BatchResponse>> {
     const { id, path, message } = request;
     try {
-      // As after a GOAWAY, the client may then repeat the call elsewhere.
+      // Reject the call during shutdown. As after a GOAWAY, the client can safely retry it on another server.
       if (isStopping()) throw new RpcError(StatusCode.UNAVAILABLE, REFUSED);
       const method = methods.find(path);
       if (method.kind !== 'unary') throw new RpcError(StatusCode.UNIMPLEMENTED, `${path} is not a unary RPC`);

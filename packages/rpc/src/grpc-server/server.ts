@@ -27,9 +27,9 @@ export interface ServerOptions {
   /** Time limit for the TLS handshake of a new connection, and then for its first bytes; default 10 s. */
   readonly handshakeTimeoutMs?: number;
   /**
-   * Answers the requests on the same ports that are not gRPC: all of HTTP/1.1, and those of HTTP/2 with another content type, which come
-   * with Node's compatibility layer (`http2.Http2ServerRequest`). Without it, HTTP/1.1 connections are closed and the other requests get a
-   * 415.
+   * Handles non-gRPC requests on the same ports: all HTTP/1.1 requests, and HTTP/2 requests with another content type. The latter use
+   * Node's compatibility layer (`http2.Http2ServerRequest`). Without this handler, HTTP/1.1 connections are closed and non-gRPC HTTP/2
+   * requests get a 415.
    */
   readonly onHttp?: RequestListener;
   /**
@@ -52,12 +52,12 @@ const HTTP2_OPTIONS: http2.ServerOptions = {
     initialWindowSize: 1024 * 1024,
     maxHeaderListSize: 64 * 1024,
   },
-  // Megabytes for streams, headers and unread answers. Beyond them, new streams are refused.
+  // The memory limit in megabytes for streams, headers and unread responses. Above this limit, new streams are rejected.
   maxSessionMemory: 512,
   // More invalid frames than this close the connection.
   maxSessionInvalidFrames: 100,
   maxSessionRejectedStreams: 1000,
-  // Streams that a client may cancel at once, and then per second. Cancelling many watches together is legitimate.
+  // The rate limit for stream cancellations by a client (burst, and rate per second). Cancelling many watches at once is legitimate.
   streamResetBurst: 5000,
   streamResetRate: 500,
 };

@@ -30,7 +30,7 @@ class Incomplete extends Error {}
  */
 export function readJson(text: string): JsonValue | undefined {
   try {
-    // A number only ends at the next character, so append a space if the text ends with one.
+    // The parser needs a following character to detect the end of a number, so append a space if the text ends with a digit.
     return new Reader(/\d$/.test(text) ? `${text} ` : text).value(0);
   } catch (error) {
     if (!(error instanceof Incomplete)) throw error;
@@ -142,7 +142,7 @@ class Reader {
     while (isDigit(this.#now())) this.#at++;
   }
 
-  /** Skips the next character that is not white space, if it is `char`. */
+  /** Skips white space, then consumes the next character if it is `char`. Returns whether it was. */
   #skip(char: string): boolean {
     const isNext = this.#peek() === char;
     if (isNext) this.#at++;

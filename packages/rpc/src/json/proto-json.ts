@@ -29,7 +29,7 @@ export interface MethodJson {
   readonly responseToJson: (bytes: Uint8Array) => string;
 }
 
-/** `name` refers to `proto/<name>.proto`. */
+/** Creates the JSON converter for the messages in `proto/<name>.proto`. */
 export function protoJson(name: string): ProtoJson {
   const root = loadRoot(name);
   const codec = oncePer(codecOf<Fields>);
@@ -150,7 +150,7 @@ function goName(type: protobuf.Enum): string {
   return `${pkg}.${names.join('_')}`;
 }
 
-/** Returns a number if it is exact, else a bigint. The JSON may have quotes around it or not. */
+/** Parses an integer, which may be quoted in the JSON. Returns a number if that represents it exactly, and a bigint otherwise. */
 function integerFrom(field: protobuf.Field, json: JsonValue): Int64 {
   const number = typeof json === 'string' ? unquoted(json) : json;
   if (!(number instanceof JsonNumber)) throw mismatch(number, field.type);

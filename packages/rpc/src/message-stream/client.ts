@@ -112,7 +112,7 @@ export class MessageStream {
       for await (const piece of response.setEncoding('utf8'))
         text = (text + piece).slice(0, REFUSAL_LENGTH_MAX);
     } catch {
-      // Use whatever part of the text has arrived.
+      // Reading the body failed, so report the part of the error text that has arrived.
     }
     this.#end(new Error(text.trim() || `HTTP status ${response.statusCode}`));
   }

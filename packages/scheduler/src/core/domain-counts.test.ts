@@ -78,7 +78,7 @@ test('cached domain counts equal a full recount after random changes', () => {
       constraint: { ...rest, maxSkew: 1, minDomains: 1 },
       neededKeys,
     };
-    // A copy of the list has no cached sums, so all of its pods are counted.
+    // Sums are cached per node list, so passing a copy of the list forces a full recount to compare against.
     assert.deepEqual(countByDomain(nodes, question), countByDomain([...nodes], question), `step ${step}`);
   }
 });

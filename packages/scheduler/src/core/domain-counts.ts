@@ -70,7 +70,7 @@ export function countByDomain(
     if (before?.domain !== now?.domain) hasMoved = true;
     else if (before && now) sums.set(now.domain, (sums.get(now.domain) ?? 0) + now.count - before.count);
   }
-  // A domain may have lost its last node.
+  // Recompute all sums if a node changed its domain, because the old domain may now be empty.
   if (hasMoved) tally.sums = sumsOf(shares);
   return tally.sums;
 }

@@ -49,8 +49,8 @@ export interface FilterPlugin extends Rule {
   /** The events after which a pod that this plugin rejected may fit. Without one of them, it is only retried by the five-minute flush. */
   readonly wakesOn: readonly ClusterEvent[];
   /**
-   * True if the rule only depends on the node itself. A change to a node that the rule still rejects then wakes no pod (upstream's queueing
-   * hints).
+   * True if the plugin's result depends only on the node itself. When a node changes but the plugin still rejects it for a pod, that pod is
+   * not requeued (upstream's queueing hints).
    */
   readonly isNodeLocal?: boolean;
   /** The only candidate nodes, if the pod names them (upstream's PreFilterResult). This is checked before all other filters. */

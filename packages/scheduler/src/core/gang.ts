@@ -65,7 +65,7 @@ function domainsOf(key: string, nodes: readonly NodeInfo[]): TopologyDomain[] {
   return [...values].toSorted().map((value) => ({ key, value }));
 }
 
-/** Keeps the pods of a group in one domain. */
+/** Creates a filter that only accepts nodes in this topology domain, so that the pods of a group stay together. */
 export function domainFilter({ key, value }: TopologyDomain): FilterPlugin {
   const reasons = [`node(s) were outside the pod group's topology domain`];
   return {

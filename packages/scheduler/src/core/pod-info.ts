@@ -19,7 +19,7 @@ export interface PodInfo {
   readonly key: string;
   readonly priority: number;
   readonly requests: ResourceAmounts;
-  /** CPU (milli) and memory (bytes) as scores count them, with a default for containers without requests. */
+  /** The CPU (millicores) and memory (bytes) requests used for scoring. Containers without requests count with a default value. */
   readonly nonZero: { readonly cpu: number; readonly memory: number };
   readonly hostPorts: readonly HostPort[];
   readonly affinity: readonly AffinityTerm[];

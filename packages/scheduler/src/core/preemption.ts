@@ -106,7 +106,10 @@ function victimsOn(
   return { nodeName: node.name, victims: victims.sort(byImportance), violationCount };
 }
 
-/** Each victim uses up one allowed disruption of its budgets. Further victims violate them. */
+/**
+ * Splits pods by whether evicting them would violate a disruption budget. Each pod uses up one allowed disruption of every budget that
+ * matches it.
+ */
 function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
   const left = new Map<DeepReadonly<PodDisruptionBudget>, number>();
   const violating: PodInfo[] = [];
@@ -127,7 +130,9 @@ function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
   return { violating, others };
 }
 
-/** Cluster-wide plugins must see the trial copy of the node. */
+/**
+ * Runs the filters on the trial copy of a node. The copy also replaces the node in the cluster view, so that cluster-wide plugins see it.
+ */
 function check(trial: NodeInfo, pod: PodInfo, { profile, cluster, nominations }: PreemptionInput) {
   const nodes = cluster.nodes.map((node) => (node.name === trial.name ? trial : node));
   const filters = prepareFilters(pod, profile, { ...cluster, nodes });

@@ -79,7 +79,7 @@ export class SchedulingQueue {
     if (known === undefined) return this.add(pod);
     const { place, queued } = known;
     if (queued.info.priority !== info.priority) {
-      // Pods are grouped by priority, so the pod has to be removed under its old one.
+      // Pods are grouped by priority, so remove the pod from its old priority group before updating it.
       this.delete(info.key);
       queued.info = info;
       this.#put(place, queued);
@@ -131,8 +131,8 @@ export class SchedulingQueue {
   }
 
   /**
-   * Moves the pods that the event may help, and returns their number. If more is known about the event, `mayAccept` can tell that a plugin
-   * would still reject a pod.
+   * Requeues the unschedulable pods that the event may help, and returns how many. The caller can pass `mayAccept` to skip pods that a
+   * plugin would still reject.
    */
   moveOn(
     event: ClusterEvent,

@@ -11,7 +11,7 @@ export interface Verdict extends Rejection {
 /** Why no node fits. */
 export interface Diagnosis {
   readonly nodeCount: number;
-  /** Node name → the verdict against it. Empty if a rule rejected the pod for all nodes at once. */
+  /** The reason why each node was rejected, keyed by node name. Empty if a plugin rejected the pod for all nodes at once. */
   readonly verdicts: ReadonlyMap<string, Verdict>;
   readonly preFilter?: Verdict | undefined;
 }

@@ -65,7 +65,7 @@ function defaultConstraints(
   }));
 }
 
-/** Whether the pods on this node count for the constraint. */
+/** Returns a predicate that tells whether the pods on a node count towards the constraint. */
 export function nodeCounter(pod: AnyPod, constraint: SpreadConstraint): (node: NodeInfo) => boolean {
   const isWanted = (constraint.honorsAffinity ? requiredNodeAffinity(pod) : undefined) ?? (() => true);
   return ({ node }) =>

@@ -50,7 +50,7 @@ async function answerAll(questions: ConfigMap, { client, explain }: Deps): Promi
 
 type Data = Readonly<Record<string, string>>;
 
-/** The entries with every question answered; undefined if there is no question. */
+/** Returns the ConfigMap's data with each question replaced by its answer, or undefined if there are no questions. */
 export function answered(data: Data, explain: Deps['explain']): Data | undefined {
   const questions = Object.entries(data).filter(([key]) => key.startsWith(ASK));
   if (questions.length === 0) return undefined;

@@ -56,7 +56,7 @@ export function placed(
     chosen < SCORED_MAX
       ? all.slice(0, SCORED_MAX)
       : [...all.slice(0, SCORED_MAX - 1), ...all.slice(chosen, chosen + 1)];
-  // Stores names instead of nodes, because nodes change and the decision must not.
+  // Store node names instead of node objects, so that later changes to the nodes do not alter the recorded decision.
   const compared = kept(nodes).map(({ name }) => name);
   return {
     info,

@@ -6,7 +6,10 @@ import type { PodInfo } from '../core/pod-info.ts';
 /** The node must have enough free cpu, memory, ephemeral storage, extended resources and room for another pod. */
 export const nodeResourcesFit = nodeResourcesFitWith();
 
-/** Extended resources that the configuration ignores, by name or by the part before the slash, are left to an extender. */
+/**
+ * Creates the NodeResourcesFit filter. It skips the extended resources listed by name (`ignored`) or by the part before the slash
+ * (`ignoredGroups`), so that an extender can check them.
+ */
 export function nodeResourcesFitWith(
   ignored: readonly string[] = [],
   ignoredGroups: readonly string[] = [],
@@ -38,7 +41,7 @@ export function nodeResourcesFitWith(
   };
 }
 
-/** Leaves out the extended resources that drivers provide on this node. The rule for devices checks them. */
+/** Returns the requests without the extended resources that DRA drivers provide on this node. The device filter checks those instead. */
 export function withoutDevices(
   requests: ResourceAmounts,
   node: NodeInfo,

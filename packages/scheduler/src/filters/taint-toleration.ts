@@ -13,7 +13,7 @@ export const taintToleration: FilterPlugin = {
     return ({ node }) => {
       const taint = untolerated(node.spec?.taints, pod.spec.tolerations, EFFECTS);
       if (taint === undefined) return undefined;
-      // The message does not name the taints, because all users of a pod can read its status.
+      // The message does not name the taints, because it is visible to anyone who can read the pod's status.
       return unresolvable('node(s) had untolerated taint(s)');
     };
   },

@@ -38,7 +38,7 @@ function balanceOf(shares: readonly number[]): number {
 
 function standardDeviation(values: readonly number[]): number {
   if (values.length < 2) return 0;
-  // For two values it is half their distance, which this computes without rounding errors.
+  // The standard deviation of two values is half their difference. Computing it that way avoids rounding errors.
   if (values.length === 2) return Math.abs((values[0] ?? 0) - (values[1] ?? 0)) / 2;
   const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
   return Math.sqrt(values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / values.length);

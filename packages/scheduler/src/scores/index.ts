@@ -7,7 +7,7 @@ import { leastAllocated } from './node-resources-fit.ts';
 import { podTopologySpreadScore } from './pod-topology-spread.ts';
 import { taintTolerationScore } from './taint-toleration.ts';
 
-/** With upstream's default weights. */
+/** The score plugins, with upstream's default weights. */
 export const scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[] = [
   { plugin: taintTolerationScore, weight: 3 },
   { plugin: nodeAffinityScore, weight: 2 },

@@ -11,7 +11,10 @@ const SYSTEM_DEFAULTS: readonly DefaultConstraint[] = [
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
-/** Soft constraints (ScheduleAnyway): prefers domains with fewer matching pods. `given` are the configuration's own defaults. */
+/**
+ * Scores soft constraints (ScheduleAnyway) by preferring domains with fewer matching pods. `given` holds the default constraints from the
+ * scheduler configuration.
+ */
 export const podTopologySpreadScoreWith = (given?: readonly DefaultConstraint[]): ScorePlugin => ({
   name: 'PodTopologySpread',
   score({ pod }, cluster, nodes) {

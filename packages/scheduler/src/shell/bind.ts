@@ -15,7 +15,10 @@ import type { BindPlugin, ClusterObjects, PreBindPlugin } from '../core/framewor
 import type { AnyPod } from '../core/pod-info.ts';
 import { volumeOnNode, waitsForConsumer } from '../filters/volume-binding.ts';
 
-/** Upstream's DefaultBinder: POST pods/<name>/binding. With the uid, it fails for a new pod of the same name. */
+/**
+ * Upstream's DefaultBinder: POST pods/<name>/binding. The request includes the pod's UID, so it fails if the pod was recreated with the
+ * same name.
+ */
 export function defaultBinder(client: KubeClient): BindPlugin {
   return {
     name: 'DefaultBinder',
@@ -58,7 +61,10 @@ export function nominate(client: KubeClient, pod: AnyPod, nominatedNodeName: str
 const CLAIM_POLL_MS = 500;
 const CLAIM_TIMEOUT_MS = 10 * 60_000;
 
-/** The write has the volume's resourceVersion as a precondition. If two pods want the same volume, the second is rescheduled. */
+/**
+ * Reserves the volume for the claim, with the volume's resourceVersion as a precondition. If two pods want the same volume, the second
+ * write fails and that pod is rescheduled.
+ */
 async function reserveVolume(
   client: KubeClient,
   volume: DeepReadonly<PersistentVolume>,

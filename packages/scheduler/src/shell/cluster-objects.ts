@@ -42,7 +42,7 @@ export function clusterObjects(informers: InformerFactory): ClusterObjects {
     volume: (name) => volumes.get(name),
     volumes: () => volumes.list(),
     storageClass: (name) => storageClasses.get(name),
-    // The optional part `csi` replaces these three.
+    // These three stubs are replaced by the optional part `csi`.
     csiNode: () => undefined,
     csiDriver: () => undefined,
     storageCapacities: () => [],

@@ -26,14 +26,14 @@ const UPDATE_BYTES_MIN = WINDOW_BYTES / 2;
  */
 const UNREAD_BYTES_MAX = 1024 * 1024;
 const STREAMS_MAX = 1000;
-/** Time for which a connection stays open, so that the other end can read everything and close first. */
+/** How long a closing connection stays open, so that the other end can read all data and close first. */
 const LINGER_MS = 5_000;
 
 export interface SpdyOptions {
   readonly role: 'client' | 'server';
   /** Bytes that arrived together with the upgrade. */
   readonly head?: Buffer;
-  /** Called for a stream that the other end has opened, and that was accepted. */
+  /** Called when a stream opened by the other end has been accepted. */
   onStream?(stream: SpdyStream): void;
 }
 
@@ -279,7 +279,7 @@ export class SpdyStream extends Duplex {
     this.headers = headers;
     this.sendWindow = sendWindow;
     this.#wire = wire;
-    // The next read or write reports the error, so no listener is needed.
+    // Ignore the 'error' event, because the next read or write reports the error.
     this.on('error', () => undefined);
   }
 

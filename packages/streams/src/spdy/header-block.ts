@@ -5,7 +5,7 @@ import { SpdyError } from './frames.ts';
 export type Headers = Readonly<Record<string, string>>;
 
 const BLOCK_BYTES_MAX = 64 * 1024;
-/** Deflate with the default window and no preset dictionary: the first two bytes of a zlib stream. */
+/** The two-byte zlib header for deflate with the default window size and no preset dictionary. */
 const ZLIB_HEAD = Buffer.from([0x78, 0x01]);
 /** An empty stored block. Decompressors output everything that they have when they read one (zlib's sync flush). */
 const FLUSH = Buffer.from([0, 0, 0, 0xff, 0xff]);

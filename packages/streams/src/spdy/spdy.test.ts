@@ -88,7 +88,7 @@ test('SPDY-2 an unread stream blocks its writer, but not the other streams', asy
     else stream.pipe(stream);
   });
   const slow = client.open({ streamtype: 'held' });
-  // More than the buffers of both kernels and of the stream can hold.
+  // More data than the kernel's send and receive buffers and the stream's buffer can hold together.
   const bytes = Buffer.alloc(16_000_000, 1);
   slow.end(bytes);
   const quick = client.open({ streamtype: 'quick' });

@@ -132,7 +132,7 @@ export class MemberPods {
     return this.#ask('DELETE', `${PODS}/${name}?gracePeriodSeconds=0`);
   }
 
-  /** Any event, and the end of the watch, causes a new comparison. */
+  /** Watches the pods. Any event, or the end of the watch, marks them as stale so that they are reconciled again. */
   #follow(resourceVersion: string): void {
     if (this.#watch !== undefined || this.#isStopped) return;
     const path = `${PODS}?${OURS}&watch=true&resourceVersion=${resourceVersion}`;

@@ -28,8 +28,8 @@ type Context = ComponentContext<typeof flags>;
 const CONTROL_PATHS = /^\/(v1\/(lab|members|saves|back)|containerLogs|stats)\b/;
 
 /**
- * `kubelab images`. In a lab of containers, the engine restarts the members, and the supervisor's other tasks need the engine's socket.
- * Only the image server has that socket, so these tasks run in its process, and the control service shares its port.
+ * The `kubelab images` process. In a container lab, the engine restarts the members. The supervisor's remaining tasks need the engine's
+ * socket, which only the image server has. So they run in the image server's process, and the control service uses the same port.
  */
 export const containerSupervisor: ComponentOptions<typeof flags> = {
   ...images,

@@ -14,7 +14,7 @@ export interface MemberUsage {
 /** A member and the pid of its main process. */
 export type MeasuredMember = ShownMember & { readonly pid: number };
 
-/** A shorter window would be misleading for a process that works in bursts. */
+/** The minimum window for measuring CPU usage. A shorter one would be misleading for a process that works in bursts. */
 const WINDOW_MS = 5000;
 const FIRST_MS = 1000;
 
@@ -23,7 +23,7 @@ interface Sample {
   readonly cpuSeconds: number;
 }
 
-/** Measures the members that are processes of this machine, between one request and the next. */
+/** Measures the resource usage of members that run as local processes, by comparing samples from successive requests. */
 export class MemberMeter {
   readonly #clock: Clock;
   /** The two most recent samples of each process, the older one first. */

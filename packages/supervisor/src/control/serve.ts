@@ -44,7 +44,7 @@ export interface LabControl {
   operate(member: string, operation: Operation): Promise<void>;
   /** The last entries of an etcd member's Raft log. With `since`, it also returns the entries of all later revisions. */
   log?(member: string, since: number): Promise<unknown>;
-  /** The log of the member that this pod represents. For a node it is the log of one of its processes. */
+  /** Returns the log of the member that this pod represents. If the member is a node, returns the log of one of the node's processes. */
   podLog?(podName: string): Promise<PodLog | undefined>;
   site?(): Promise<Site>;
   /** The CPU and memory of the members that are shown as pods. */
@@ -56,7 +56,10 @@ export interface PodLog {
   readonly component: string | undefined;
 }
 
-/** The certificate with which API servers connect to kubelets, and to the lab for its members' logs and usage. */
+/**
+ * The user name in the client certificate that API servers present to kubelets. They also use it to request members' logs and usage from
+ * this service.
+ */
 const API_SERVER_USER = 'kube-apiserver-kubelet-client';
 
 /**

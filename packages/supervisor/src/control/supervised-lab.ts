@@ -17,7 +17,10 @@ import { labSite } from '@kubelab/lab/saves';
 import { MemberMeter } from './member-usage.ts';
 import { storeOfFolder } from './store-status.ts';
 
-/** Upstream's programs report their leadership in a long metrics page, so it is read less often than the dashboard polls. */
+/**
+ * How often to check which upstream components are leaders. This requires reading a long metrics page, so it is done less often than the
+ * dashboard polls.
+ */
 const LEADERS_MS = 2000;
 
 /** A lab whose members are processes of this machine. The plan is read for each call, because commands change it. */

@@ -29,7 +29,7 @@ export class LineChooser {
     this.#isOurs = component === undefined;
   }
 
-  /** Returns the line as it is sent to the reader, or undefined. */
+  /** Returns the line in the form that is sent to the client, or undefined if the line is filtered out. */
   choose(line: string): string | undefined {
     if (this.#component !== undefined) {
       const [, component] = COMPONENT.exec(line) ?? [];

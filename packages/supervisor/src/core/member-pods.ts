@@ -12,7 +12,7 @@ import type { KeptProcess } from '@kubelab/lab/processes';
 /** The scheduler name of these pods, which also selects them. It is copied from `@kubelab/api`, which the supervisor does not load. */
 export const MEMBERS_SCHEDULER = 'kubelab-members';
 
-/** The node name of the control plane's pods. Without one, tools would treat them as unscheduled. */
+/** The `nodeName` of the control plane's pods. Without a node name, tools would treat these pods as unscheduled. */
 const CONTROL_PLANE = 'control-plane';
 
 export type MemberPod = NewObject<Pod> & {
@@ -57,7 +57,7 @@ export function memberPods(plan: LabPlan, configOf: (member: string) => string):
   });
 }
 
-/** The names of the nodes that kind would run the control plane on, in order. */
+/** Returns the sorted names of the nodes that kind would use as control plane nodes. */
 export function kindControlPlanes(members: readonly ShownMember[]): string[] {
   return members
     .flatMap(({ kind, name }) => (kind === 'node' && /-control-plane\d*$/.test(name) ? [name] : []))

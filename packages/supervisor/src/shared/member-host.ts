@@ -10,7 +10,7 @@ const CLEAN_UP_MS = 3000;
 
 /** etcd starts first, then the API servers, then all other members. */
 const EARLY = ['etcd-lite', 'apiserver'];
-/** The timeout for waiting on earlier members, which may themselves be waiting for members that are down. */
+/** How long a member waits for its dependencies to start. The wait is limited because they may be waiting for members that are down. */
 const TURN_MS = 10_000;
 
 /** Runs members in this process. To the process manager, each member looks like a separate process. */

@@ -55,7 +55,10 @@ export class MemberScope implements SocketGuard {
     if (isCut) this.#disconnect();
   }
 
-  /** Open connections are closed, because Node keeps reading HTTP/2 sockets even when they are paused. New connections get no response. */
+  /**
+   * Pauses the member. Its open connections are closed, because Node keeps reading from paused HTTP/2 sockets. New connections get no
+   * response.
+   */
   pause(): void {
     this.#held ??= [];
     this.#disconnect();

@@ -13,7 +13,7 @@ const flags = {
   },
 } as const;
 
-/** A process that holds several members. It outlives its supervisor, as members with a process of their own do. */
+/** A process that runs several members. Like the process of a single member, it keeps running if the supervisor dies. */
 export const sharedProcess: ComponentOptions<typeof flags> = {
   name: 'shared-process',
   summary: "Runs several members of a lab in one process, controlled by the lab's supervisor.",

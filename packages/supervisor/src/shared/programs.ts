@@ -1,7 +1,7 @@
 import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
 
 type Member = ComponentOptions<FlagSpecs>;
-/** Registers the function to call when the member would have received SIGPWR. */
+/** Registers a shutdown listener. It replaces the SIGPWR signal that the member would receive if it had its own process. */
 type OnShutdown = (listener: () => void) => void;
 
 // The kubelets of one process share a semaphore, so that only a few of them start at a time.

@@ -25,7 +25,7 @@ export class SharedProcesses {
     this.#clock = clock;
   }
 
-  /** Starts a member. `processSpec` starts its process, if that does not run yet. */
+  /** Starts a member. If its shared process is not running yet, that process is first started from `processSpec`. */
   start(name: string, spec: SharedSpec, processSpec: ProcessSpec): RunningProcess {
     const { process, members } = this.#running.get(spec.process) ?? this.#spawn(spec.process, processSpec);
     const send = (order: Order) => process.send(order);

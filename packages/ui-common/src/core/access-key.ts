@@ -3,7 +3,10 @@ import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 /** How long the key in the URL that `kubelab open` prints is valid. */
 export const KEY_VALID_MS = 24 * 3_600_000;
 
-/** Derived from the private key of the dashboard's identity, which is in the lab's folder, so that the CLI can derive it too. */
+/**
+ * Derives the secret for access keys from the dashboard's private key. That key is in the lab's folder, so the CLI can derive the same
+ * secret.
+ */
 export function visitSecret(identityKey: string): Buffer {
   return Buffer.from(hkdfSync('sha256', identityKey.trim(), '', 'kubelab dashboard', 32));
 }

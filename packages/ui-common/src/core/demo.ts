@@ -25,7 +25,9 @@ export function demoUrl(webPort: number | string): string {
   return `http://${DEMO_HOST}:${webPort}/`;
 }
 
-/** The API's path of one of the demo's objects. The plurals of their kinds are all regular. */
+/**
+ * Returns the API path of a demo object. The resource name is derived from the kind, because all kinds in the demo have regular plurals.
+ */
 export function demoPath({ apiVersion, kind, metadata }: DemoObject): string {
   const resource = `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}`;
   const scope = metadata.namespace === undefined ? '' : `/namespaces/${metadata.namespace}`;

@@ -1,6 +1,6 @@
 /** The state of a lesson. The tutor in `packages/learn` sends it, and the dashboard's server forwards it to the browser. */
 
-/** Streams with paths below this one go to the tutor, and not to the API. */
+/** Streams whose path starts with this prefix are routed to the tutor instead of the API server. */
 export const LESSON_PATH = '/lesson/';
 /** The dashboard accepts the tutor's WebSocket at this path, with an access key in this header. */
 export const TUTOR_PATH = '/tutor';
@@ -22,7 +22,7 @@ export interface TextElement {
   /** The number of an ordered list's first item. */
   readonly start?: number | undefined;
   readonly language?: string | undefined;
-  /** What a click on code does. `interrupt` presses Ctrl+C before it runs the code. */
+  /** The action to perform when the learner clicks a code block. `interrupt` sends Ctrl+C before it runs the code. */
   readonly action?: 'exec' | 'interrupt' | 'copy' | undefined;
   /** The source lines that a file link points to. */
   readonly source?: { readonly path: string; readonly text: string } | undefined;
@@ -61,7 +61,7 @@ export interface CurrentLesson {
   readonly text: readonly TextNode[];
   /** Absent on a page without a check. */
   readonly check?: { readonly isDone: boolean; readonly found: string } | undefined;
-  /** Absent if the page has none, and empty until the learner has asked for it. */
+  /** The page's hint. Absent if the page has no hint, and empty until the learner asks for it. */
   readonly hint?: readonly TextNode[] | undefined;
   readonly solution?: readonly TextNode[] | undefined;
   /** The title of the lesson that follows in the course. */

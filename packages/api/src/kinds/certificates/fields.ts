@@ -5,7 +5,7 @@ import type {
 } from '../../generated/types.ts';
 import type { FieldRules } from '../../kind-rules.ts';
 
-/** Every kind of this group can be selected by its signer. */
+/** All kinds in this API group support the field selector `spec.signerName`. */
 export const signerFields: FieldRules<
   CertificateSigningRequest | ClusterTrustBundle | PodCertificateRequest
 > = {

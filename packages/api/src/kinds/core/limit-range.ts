@@ -68,7 +68,7 @@ const WORDS = {
   defaultRequest: 'default request value',
   default: 'default value',
 };
-/** In each row, the first value must not exceed the second. The error is reported on the third. */
+/** In each row, the first field must not exceed the second. The third entry names the field on which the error is reported. */
 const ORDER = [
   ['min', 'max', 'min'],
   ['min', 'defaultRequest', 'defaultRequest'],

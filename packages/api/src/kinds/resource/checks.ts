@@ -65,7 +65,7 @@ function* identifier(name: string, path: string): Errors {
   if (!new RegExp(`^${IDENTIFIER}$`).test(name)) yield invalid(path, name, WRONG_IDENTIFIER);
 }
 
-/** The path of an entry. Long keys are shortened in the middle. */
+/** Returns the field path of a map entry, `path[key]`. Long keys are shortened in the middle. */
 export function entryPath(path: string, key: string, most = DOMAIN_BYTES_MAX + 1 + NAME_BYTES_MAX): string {
   if (key.length <= most) return `${path}[${key}]`;
   const rest = most - 3;
@@ -73,7 +73,7 @@ export function entryPath(path: string, key: string, most = DOMAIN_BYTES_MAX + 1
   return `${path}[${key.slice(0, head)}...${key.slice(key.length - tail)}]`;
 }
 
-/** Checks each item, unless there are more than `most`. */
+/** Validates each item of a list. If there are more than `most` items, reports only that the list is too long. */
 export function* list<T>(
   items: readonly T[] | undefined,
   path: string,

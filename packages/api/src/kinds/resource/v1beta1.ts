@@ -5,7 +5,7 @@ import type { KubeObject } from '../../meta.ts';
 type Fields = Record<string, unknown>;
 type Change = (part: Fields) => Fields;
 
-/** Fields that are inside `exactly` in v1, and beside the request's name in v1beta1. */
+/** Request fields that are nested under `exactly` in v1, but are set directly on the request in v1beta1. */
 const EXACT = [
   'deviceClassName',
   'selectors',

@@ -148,7 +148,7 @@ export function immutable(field: string, value: unknown, old: unknown): Errors {
 const TOKEN_SECONDS_MIN = 600;
 const TOKEN_SECONDS_MAX = 2 ** 32;
 
-/** Validates the lifetime of a service account token that Kubernetes requests. */
+/** Validates the requested lifetime of a service account token. */
 export function tokenSeconds(field: string, seconds: number): Errors {
   if (seconds < TOKEN_SECONDS_MIN)
     return [invalid(field, seconds, 'may not specify a duration less than 10 minutes')];

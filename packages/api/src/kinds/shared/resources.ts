@@ -108,7 +108,7 @@ function* validatePages(name: string, amount: string | number, path: string): Er
   yield invalid(path, String(amount), `${amount} is not positive integer multiple of ${name}`);
 }
 
-/** `resources` of a container: known names, valid amounts, and no request above its limit. */
+/** Validates a container's `resources`: names must be known, amounts must be valid, and no request may exceed its limit. */
 export function* validateRequirements(
   resources: ResourceRequirements | undefined,
   path: string,
@@ -157,7 +157,10 @@ function* validateAgainstLimit(
   }
 }
 
-/** `spec.resources` of a pod: at least the sum of its containers' requests, and no container's limit above that of the pod. */
+/**
+ * Validates a pod's `spec.resources`. The pod's requests must cover the sum of its containers' requests, and no container's limit may
+ * exceed the pod's limit.
+ */
 export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
   const { resources } = spec;
   if (resources === undefined) return;
@@ -194,7 +197,7 @@ function formatCpu(millis: number): string {
   return millis % 1000 === 0 ? String(millis / 1000) : `${millis}m`;
 }
 
-/** Invalid quantities were already reported, and cannot be added up. */
+/** Whether any request or limit is not a valid quantity. Such values are reported elsewhere, and cannot be summed. */
 export function hasBadAmounts({ containers, initContainers, resources }: PodSpec): boolean {
   const all = [resources, ...[...(containers ?? []), ...(initContainers ?? [])].map((one) => one.resources)];
   return all

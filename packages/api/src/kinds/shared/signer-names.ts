@@ -36,7 +36,7 @@ function* validateLabels(field: string, name: string, errorsOf: (label: string) 
   }
 }
 
-/** The name of a signer's bundle begins with the signer's name. */
+/** Validates the name of a ClusterTrustBundle. If the bundle has a signer, its name must begin with the signer's name. */
 export function trustBundleNameErrors(name: string, signer: string | undefined): string[] {
   if (!signer) {
     if (name.includes(':')) return ['ClusterTrustBundle without signer name must not have ":" in its name'];

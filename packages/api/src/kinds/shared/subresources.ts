@@ -13,7 +13,10 @@ export function isReport(subresource: string | undefined): subresource is 'statu
   return subresource === 'status' || subresource === 'approval';
 }
 
-/** Discards changes of metadata. Unlike with `statusIgnores`, the writer still becomes a manager of those fields, as in upstream. */
+/**
+ * Discards changes to the metadata. As in upstream, the client is still recorded as a manager of those fields, which `statusIgnores` would
+ * prevent.
+ */
 export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
   for (const field of CLIENT_METADATA) Object.assign(metadata, { [field]: old.metadata[field] });
 }

@@ -86,7 +86,10 @@ interface Replicated {
   readonly template: PodTemplateSpec | undefined;
 }
 
-/** Also used for ReplicaSets, which upstream's message calls deployments. The template is not validated if the selector is invalid. */
+/**
+ * Validates the selector and pod template of a Deployment or ReplicaSet. As in upstream, the selector error says "deployment" for both. The
+ * template is skipped if the selector is invalid.
+ */
 export function* validateReplicaTemplate({ selector, template }: Replicated): Errors {
   const isUsable = yield* validateWorkloadSelector(selector, 'deployment', 'spec.selector');
   const owner = { kind: 'ReplicaSet', selector };
@@ -153,7 +156,7 @@ export function* availableAreReady(
 
 type WithCollisions = { readonly collisionCount?: number | undefined } | undefined;
 
-/** The count cannot decrease, because revision names are derived from it and would repeat. */
+/** Checks that `status.collisionCount` does not decrease. Revision names are derived from it, so a lower count would reuse old names. */
 export function* collisionCountKept(status: WithCollisions, old: WithCollisions): Errors {
   if (old?.collisionCount === undefined) return;
   const count = status?.collisionCount;
@@ -189,7 +192,7 @@ export function replicaPrinter<T extends ReplicaSet | ReplicationController>(
   );
 }
 
-/** `kubectl get deployment web --subresource=scale`. */
+/** The table printer for `kubectl get deployment web --subresource=scale`. */
 export const scalePrinter: TablePrinter<Scale & KubeObject> = withNameAndAge(
   ['Name', 'Desired:integer', 'Available:integer', 'Age'],
   ({ spec, status }) => [spec?.replicas ?? 0, status?.replicas ?? 0],
@@ -197,7 +200,7 @@ export const scalePrinter: TablePrinter<Scale & KubeObject> = withNameAndAge(
 
 type Scalable = Deployment | ReplicaSet | ReplicationController | StatefulSet;
 
-/** The scale of a kind that has `spec.replicas` and `status.replicas`. */
+/** Returns the rules of the `scale` subresource for a kind that has `spec.replicas` and `status.replicas`. */
 export function scaleOfReplicas<T extends Scalable>(
   selectorOf: (object: T) => LabelSelector | undefined,
   missingInGroup?: string,

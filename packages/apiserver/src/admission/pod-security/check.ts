@@ -62,7 +62,7 @@ export function sortedSet(texts: readonly string[]): string[] {
 
 type AnyContext = NonNullable<PodSpec['securityContext'] | Container['securityContext']>;
 
-/** Lists the pod and the containers whose security context matches, for example `pod` and `containers "a", "b"`. */
+/** Names the parts of a pod whose security context matches the predicate, for error messages: `pod`, `containers "a", "b"`, or both. */
 export function settersOf(pod: PodLike, isMeant: (context: AnyContext) => boolean): string[] {
   const names = containersWith(pod, isMeant);
   const ofPod = isMeant(pod.spec.securityContext ?? {}) ? ['pod'] : [];

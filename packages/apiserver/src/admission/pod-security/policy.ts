@@ -25,7 +25,7 @@ type Labels = Readonly<Record<string, string>>;
 
 /** Settings from `--admission-control-config-file`: defaults for namespaces without labels, and exemptions. */
 export interface PodSecurityDefaults {
-  /** In the form of a namespace's labels. */
+  /** The default levels and versions, in the same format as a namespace's Pod Security labels. */
   readonly labels: Labels;
   readonly exemptions: {
     readonly usernames: readonly string[];

@@ -32,7 +32,7 @@ export interface Invocation<P, B> {
   readonly binding: B;
   /** The version of the resource that the policy matched. */
   readonly resource: ServedResource;
-  /** One object for each evaluation. A policy without parameters is evaluated once with `undefined`. */
+  /** The parameter objects. The policy is evaluated once for each, or once with `undefined` if it has no parameters. */
   readonly params: readonly (KubeObject | undefined)[];
 }
 
@@ -42,7 +42,7 @@ export interface Misconfigured<P, B> {
   readonly problem: string;
 }
 
-/** The policies that apply to this write, ordered by name, and those that cannot be evaluated because of an invalid configuration. */
+/** Returns the policies that apply to this write, ordered by name. Misconfigured policies are returned separately, in `wrong`. */
 export async function invocationsFor<P extends Policy, B extends Binding>(
   attributes: Attributes,
   policies: readonly P[],

@@ -128,7 +128,7 @@ function applied({ resource }: Attributes, object: KubeObject, configuration: un
   // Unknown fields are only an error for the resource's own kind, because a Scale has a different schema.
   if (unknown.length > 0 && kind === resource.kind)
     throw new Error(`invalid ApplyConfiguration: ${unknown.join(', ')}`);
-  // Replacing an atomic value would silently drop what the object had in it.
+  // Reject changes to atomic values, because replacing one would silently discard its existing contents.
   const atomic = atomicPaths({ type: 'object', ref: resource.schema }, wanted).join(', ');
   if (atomic !== '')
     throw new Error(
@@ -143,7 +143,8 @@ function applied({ resource }: Attributes, object: KubeObject, configuration: un
 }
 
 /**
- * The first failure becomes the message, and all failures are listed as causes. Those of policies with `failurePolicy: Ignore` are skipped.
+ * Rejects the request if a policy has failed, unless that policy has `failurePolicy: Ignore`. The first failure becomes the error message,
+ * and all failures are listed as causes.
  */
 function refuse(attributes: Attributes, failures: readonly Failure[]): void {
   const counted = failures.filter(({ policy }) => policy.spec?.failurePolicy !== 'Ignore');

@@ -30,7 +30,7 @@ const POLICIES = 'validatingadmissionpolicies.admissionregistration.k8s.io';
 /** Sets the status of a ValidatingAdmissionPolicy when it is written. In upstream, a controller does this afterwards. */
 export function policyTypeChecking({ objects, served }: Storage): AdmissionPlugin {
   async function check(policy: ValidatingAdmissionPolicy): Promise<void> {
-    // A custom resource may just have been defined through another server.
+    // Sync the cache first, because a CRD may have just been created through another API server.
     await objects.upToDate();
     const expressionWarnings = typeWarnings(policy, served.all);
     policy.status = {
@@ -48,7 +48,7 @@ export function policyTypeChecking({ objects, served }: Storage): AdmissionPlugi
   };
 }
 
-/** Type errors for the kinds that the policy's rules name without wildcards. */
+/** Type-checks the policy's expressions against each kind that its rules name explicitly. Wildcards are skipped. */
 function typeWarnings(
   { spec }: ValidatingAdmissionPolicy,
   served: readonly ServedResource[],

@@ -24,11 +24,12 @@ export class WebhookClient {
   /** Throws errors with the texts of Go's client, which users know from Kubernetes. */
   async post(config: WebhookClientConfig, body: string, timeoutSeconds: number): Promise<unknown> {
     const url = urlOf(config);
-    // Go's client cleans the path. envtest relies on that: it writes URLs such as https://host//validate.
+    // Remove duplicate and trailing slashes, as Go's client does. envtest relies on this, because it uses URLs such as
+    // https://host//validate.
     url.pathname = url.pathname.replaceAll(/\/+/g, '/').replace(/\/$/, '');
     url.searchParams.set('timeout', `${Math.ceil(timeoutSeconds)}s`);
     const signal = AbortSignal.timeout(Math.ceil(timeoutSeconds * 1000));
-    // For a URL, the scheme's default port is left out of the address. For a Service, Kubernetes always includes it.
+    // As in Kubernetes, error messages include the default port 443 if the webhook is configured with a Service, but not with a URL.
     const shownUrl =
       config.service !== undefined && url.port === '' ? url.href.replace('.svc/', '.svc:443/') : url.href;
     const failed = (why: string) => new Error(`failed to call webhook: Post "${shownUrl}": ${why}`);

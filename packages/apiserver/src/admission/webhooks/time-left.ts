@@ -8,8 +8,8 @@ const REQUEST_MS_MAX = 60_000;
 const deadlines = new WeakMap<Attributes, number>();
 
 /**
- * The time that is left for all webhooks of a write. The total is the client's `?timeout=`, and at most a minute. Throws 504 when the time
- * is up, regardless of the webhook's failure policy.
+ * Returns the remaining time for all webhook calls of a write request. The total time is the client's `?timeout=`, capped at one minute.
+ * Throws 504 when the time is up, regardless of the webhook's failure policy.
  */
 export function timeLeftMs(attributes: Attributes, clock: Clock): number {
   const write = attributes.requested ?? attributes;

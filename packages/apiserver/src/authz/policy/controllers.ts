@@ -18,7 +18,8 @@ export const controllerRoles: readonly BootstrapRole[] = [
   ...Object.entries({ ...rulesByController(), ...rulesByOwnController() }).map(([name, rules]) =>
     role(`system:controller:${name}`, name, WITHOUT_EVENTS.has(name) ? rules : [...rules, events]),
   ),
-  // The binder also provisions volumes for the lab's classes, and annotates a Node to tell it which folders to remove.
+  // kubelab's volume binder also provisions volumes for the lab's StorageClasses. It annotates a Node to tell that node which volume
+  // directories to remove.
   role('kubelab:volume-folders', 'persistent-volume-binder', [allow('patch').of('', 'nodes')]),
   // Upstream needs no such role, because administrators approve kubelet serving certificates there.
   role('kubelab:serving-certificates', 'certificate-controller', [

@@ -7,7 +7,10 @@ import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.t
 const GROUP = 'system:bootstrappers';
 const SHAPE = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 
-/** Tokens with which new nodes request their first certificate: Secrets `bootstrap-token-<id>` in kube-system. */
+/**
+ * Authenticates bootstrap tokens, which new nodes use to request their first certificate. Each token is stored in kube-system as a Secret
+ * named `bootstrap-token-<id>`.
+ */
 export class BootstrapTokens implements TokenAuthenticator {
   readonly #lookup: Lookup;
   readonly #clock: Clock;

@@ -155,7 +155,7 @@ function changedDrivers(
   return [...new Set(changed.map(({ driver }) => driver))].toSorted();
 }
 
-/** Whether the user is a pod's service account on the one node where the claim's devices are. */
+/** Whether the claim is allocated on exactly one node, and the user is the service account of a pod on that node. */
 function isSameNode(user: User, { allocation }: Status): boolean {
   const terms = allocation?.nodeSelector?.nodeSelectorTerms ?? [];
   const { matchFields = [], matchExpressions = [] } = terms[0] ?? {};

@@ -7,7 +7,7 @@ import type { KmsSettings } from './kms.ts';
 export interface EncryptionRule {
   /** `secrets`, `deployments.apps`, `*.apps`, `*.` (the core group), `*.*`. */
   readonly resources: readonly string[];
-  /** The first one encrypts; all of them can decrypt. */
+  /** The first provider is used for encryption. All of them can be used for decryption. */
   readonly providers: readonly Provider[];
 }
 

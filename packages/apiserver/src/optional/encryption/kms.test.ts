@@ -18,7 +18,7 @@ import { ValueTransformer } from './transformer.ts';
 
 const SECRETS = '/api/v1/namespaces/default/secrets';
 
-/** A key management service with a key for each name. */
+/** A fake KMS plugin. */
 class Plugin {
   keyId = 'key-1';
   health = 'ok';

@@ -15,7 +15,7 @@ interface Key {
   /** `k8s:enc:aescbc:v1:key1:`; empty for identity. */
   readonly prefix: string;
   readonly cipher: Cipher | undefined;
-  /** The plugin that has to decrypt the key first. */
+  /** The KMS plugin that must decrypt the value's key before the value can be decrypted. */
   readonly kms?: KmsProvider | undefined;
 }
 

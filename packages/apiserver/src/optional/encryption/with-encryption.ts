@@ -16,7 +16,7 @@ export async function withEncryption(
   context: Context<unknown>,
 ): Promise<Store> {
   let plugins: readonly KmsProvider[] = [];
-  /** The old file's plugins are closed once those of the new file have started. */
+  /** Builds a transformer from the file's content. The previous KMS plugin clients are closed once the new ones have started. */
   const transformerOf = async (content: string) => {
     const rules = parseEncryptionConfig(content);
     const started = await startPlugins(rules, context);

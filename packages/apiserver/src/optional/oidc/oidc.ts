@@ -16,7 +16,7 @@ import { JsonClient } from '../../authn/json-client.ts';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 
 const TIMEOUT_MS = 10_000;
-/** The issuer's keys are not fetched more often than this, whatever key ids the tokens name. */
+/** The minimum interval between fetches of the issuer's keys, even if tokens contain unknown key IDs. */
 const REFETCH_PAUSE_MS = 10_000;
 /** How far the issuer's clock may be ahead, as in upstream. */
 const NOT_BEFORE_LEEWAY_SECONDS = 300;

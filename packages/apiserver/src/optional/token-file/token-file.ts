@@ -31,9 +31,9 @@ function digestOf(token: string): Buffer {
 }
 
 /**
- * Parses comma-separated values according to RFC 4180: a field may be in double quotes, where two of them stand for one and line breaks are
- * allowed. Empty lines and lines that begin with `#` are ignored. Throws an Error for a quote that is not closed, or that ends in the
- * middle of a field.
+ * Parses comma-separated values according to RFC 4180: a field may be in double quotes, in which case it may contain line breaks, and `""`
+ * stands for one quote. Empty lines and lines that begin with `#` are ignored. Throws an Error for a quote that is not closed, or that ends
+ * in the middle of a field.
  */
 export function csvRecords(text: string): { readonly line: number; readonly fields: string[] }[] {
   const records: { line: number; fields: string[] }[] = [];

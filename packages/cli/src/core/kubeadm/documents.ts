@@ -1,4 +1,7 @@
-/** The kubeadm configuration that kind generates for a node, as far as patches can refer to it. All scalars are strings. Pure. */
+/**
+ * Generates the kubeadm configuration that kind would create for a node, limited to the parts that patches can refer to. All scalars are
+ * strings. Pure.
+ */
 
 export type Tree = Readonly<Record<string, unknown>>;
 

@@ -78,7 +78,7 @@ export function kubeletConfigArgs(comparison: Comparison): KubeletArgs {
   return args;
 }
 
-/** Maps that become one flag. */
+/** KubeletConfiguration fields whose whole map is converted to a single flag. */
 const WHOLE_FIELDS = [
   'featureGates',
   'kubeReserved',

@@ -1,4 +1,4 @@
-/** Converts the files in kubeadm's `patches.directory` into patches of the documents that are translated. Pure. */
+/** Converts the files in kubeadm's `patches.directory` into patches of kubeadm's configuration documents. Pure. */
 import { posix } from 'node:path';
 import { isWithin, mountAt, type NodeMount } from '@kubelab/lab/plan';
 import { splitKubeletArg } from '../kubelet-args.ts';
@@ -6,7 +6,7 @@ import { isTree, type Tree } from './documents.ts';
 import type { ParseYaml, Patch } from './patches.ts';
 import type { Tell } from './settings.ts';
 
-/** Returns the texts of the files in a folder of the machine whose names match, by their names. */
+/** Reads the files in a host folder whose names match `wanted`, and returns their contents keyed by file name. */
 export type ReadFolder = (folder: string, wanted: RegExp) => Readonly<Record<string, string>>;
 
 export interface FolderReader {
@@ -14,7 +14,7 @@ export interface FolderReader {
   readonly readFolder: ReadFolder;
 }
 
-/** kubeadm's `target[suffix][+patchtype].extension`. It skips other files. */
+/** Matches kubeadm's patch file names, `target[suffix][+patchtype].extension`. kubeadm skips all other files. */
 const FILE_NAME =
   /^(etcd|kube-apiserver|kube-controller-manager|kube-scheduler|kubeletconfiguration|corednsdeployment).*\.(json|yaml)$/;
 
@@ -34,7 +34,9 @@ const ADDS_FLAG = /^\/spec\/containers\/0\/(command|args)\/-$/;
 const WITHOUT_EFFECT =
   /^\/(apiVersion|kind|metadata\/name(space)?|spec\/containers\/\d+\/(name|resources\/requests(\/.*)?))$/;
 
-/** The patches in a folder of a node with these mounts, in kubeadm's order. */
+/**
+ * Reads the patches in a node's `directory`, in the order that kubeadm applies them. `mounts` maps that directory to a folder on the host.
+ */
 export function folderPatches(
   directory: string,
   mounts: readonly NodeMount[],

@@ -13,9 +13,9 @@ const CHECKING_PHASE = /^(preflight|show-join-command|wait-control-plane)$/;
 
 export interface Registration {
   name?: string;
-  /** Undefined unless the patches replace kubeadm's default. */
+  /** The node's taints. Undefined unless the patches replace kubeadm's default taints. */
   taints?: readonly string[];
-  /** The lab applies them through the API, because a kubelet may not set some labels on its own Node. */
+  /** The lab applies these labels through the API, because a kubelet is not allowed to set some labels on its own Node. */
   labels?: Readonly<Record<string, string>>;
   readonly args: Record<string, string>;
   readonly skippedPhases: string[];

@@ -1,4 +1,4 @@
-/** The settings in which a patched document differs from the generated one, and the rules that translate them. Pure. */
+/** Finds the settings that patches have changed in a generated kubeadm document, and defines the rules that translate them. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '@kubelab/component-base';
 import { flagValue } from '../fields.ts';
@@ -74,8 +74,8 @@ export const always =
 export const NO_EQUIVALENT = ignored('kubelab has no equivalent');
 
 /**
- * Calls a rule for each setting that patches have added or changed. Those without a rule go to `otherwise`, and those that patches have
- * removed go to `removed`.
+ * Calls a rule for each setting that patches have added or changed. `otherwise` is called for settings without a rule, and `removed` for
+ * settings that patches have removed.
  */
 export function translate(
   kind: DocumentKind,

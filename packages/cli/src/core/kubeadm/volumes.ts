@@ -23,7 +23,7 @@ const BUILT_IN: Readonly<Record<Part, readonly string[]>> = {
   'controller-manager': CERTIFICATE_FOLDERS,
 };
 
-/** The files in kubeadm's certificate folder for which a member has its own copy. */
+/** For each component, matches the files in kubeadm's certificate folder for which kubelab provides its own equivalent. */
 const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
   etcd: undefined,
   apiserver:
@@ -101,7 +101,7 @@ export function mountFiles(
   return { args, mounts: hasFiles ? mounts : undefined, nodeMounts };
 }
 
-/** The node's mounts as a pod with these volumes sees them. */
+/** Combines the node's `extraMounts` with the pod's volumes, and returns the resulting mounts from the host into the pod. */
 function throughVolumes(volumes: readonly NodeMount[], extraMounts: readonly NodeMount[]): NodeMount[] {
   const mounts = volumes.flatMap(({ hostPath: onNode, containerPath: inPod, readOnly }) => {
     const inner = extraMounts.filter(({ containerPath }) => isWithin(containerPath, onNode));

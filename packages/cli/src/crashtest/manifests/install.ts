@@ -16,20 +16,20 @@ import { callbacksOf, isWorkload, type OperatorSpec, selects } from './operator-
 
 export interface Manifests {
   readonly objects: readonly KubeObject[];
-  /** Created after the setup, unless it has created them. */
+  /** The certificate objects. They are created after the setup step, unless that step has already created them. */
   readonly certificates: readonly KubeObject[];
   readonly operator: OperatorSpec;
 }
 
 export interface InstallOptions {
   readonly client: KubeClient;
-  /** Whether other Deployments run their programs. In such a lab, the API server cannot reach this machine's loopback interface. */
+  /** Whether the lab runs real containers for other Deployments. If so, the API server cannot reach this machine's loopback interface. */
   readonly runsPods: boolean;
   readonly signal: AbortSignal;
   warn(this: void, line: string): void;
 }
 
-/** No scheduler has this name. */
+/** No scheduler has this name, so the operator's Pod is never scheduled. */
 const SCHEDULER = 'kubelab-crashtest';
 const WAIT_MS = 60_000;
 const POLL_MS = 100;
@@ -153,7 +153,10 @@ export class Installation {
     return unknown;
   }
 
-  /** The Pod is reported as ready, but gets no address. So its Deployment is available, and its Services have no other endpoint. */
+  /**
+   * Marks the operator's Pod as Ready without giving it an IP. Its Deployment thus becomes available, but the Pod does not become an
+   * endpoint of its Services.
+   */
   async #readyPod(): Promise<Pod> {
     const { client } = this.#options;
     const { workload, namespace } = this.#manifests.operator;
@@ -169,7 +172,8 @@ export class Installation {
         ({ spec }) => spec.schedulerName === SCHEDULER,
       );
     });
-    // Operators store their Pod's name, so it has to be the same in every lab. The ReplicaSet deletes the Pod that costs less.
+    // Operators store their Pod's name, so replace the Pod with one that has the same name in every lab. The deletion cost makes the
+    // ReplicaSet keep the replacement.
     const { generateName, labels, ownerReferences } = first.metadata;
     const annotations = { ...first.metadata.annotations, 'controller.kubernetes.io/pod-deletion-cost': '1' };
     const metadata = { name: `${generateName}local`, namespace, labels, annotations, ownerReferences };

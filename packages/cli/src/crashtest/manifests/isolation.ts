@@ -11,8 +11,8 @@ import { buildRoot, type Mount } from './root-folder.ts';
 export const LOOPBACK = '127.0.0.1';
 
 /**
- * Keeps the namespaces alive, like a pod's pause container. It hands its parent a listening socket in the new network, and connects the
- * sockets that it gets from its parent to the operator's ports.
+ * A script that keeps the namespaces alive, like a pod's pause container. It passes its parent process a socket that listens in the new
+ * network namespace, and connects the sockets that it receives from the parent to the operator's ports.
  */
 const HOLDER = `
 const net = require('node:net');
@@ -23,7 +23,7 @@ process.on('disconnect', () => process.exit()).on('message', (port, near) => {
 const ENTER_ROOT = 'mount -n -a -T "$1" || exit; hostname "$2" 2>/dev/null; shift 2; exec "$@"';
 
 export class Isolation implements Disposable {
-  /** Why the operator has no mount namespace, or no network namespace although it should have one. */
+  /** Why the operator's mount namespace could not be created. `whyNoNetwork` gives the same for its network namespace. */
   whyNoMounts: string | undefined;
   whyNoNetwork: string | undefined;
   /** Where the operator's connections to `apiPort` are relayed to. */
@@ -39,7 +39,7 @@ export class Isolation implements Disposable {
     let user: string[] = [];
     const tryMounts = () =>
       run(['unshare', ...user, '--mount', '--uts', '--root=/', 'mount', '-n', '--rbind', '/dev', '/dev']);
-    // Root keeps its access to other users' files if it stays outside a user namespace.
+    // Try without a user namespace first, because root would lose its access to other users' files inside one.
     await tryMounts()
       .catch(() => {
         user = ['--user', '--map-root-user'];
@@ -79,7 +79,9 @@ export class Isolation implements Disposable {
     return opened;
   }
 
-  /** The words that start a program with these mounts. `folder` is emptied, and takes the place of a container's writable layer. */
+  /**
+   * Returns the command prefix that runs a program with these mounts. `folder` is emptied, and serves as the container's writable layer.
+   */
   async prefix(
     folder: string,
     hostname: string,

@@ -55,7 +55,7 @@ export class LocalPod implements OperatorPod {
   #ca = '';
   #syncedCount = -1;
   #checks = new Map<string, () => Promise<boolean>>();
-  /** The present process: the checks that it has passed, and when it is probed next. */
+  /** The state of the current operator process: the checks that it has passed, and the time of its next probe. */
   #process = { passed: new Set<string>(), probeMs: Infinity };
 
   constructor(options: LocalPodOptions) {
@@ -154,7 +154,7 @@ export class LocalPod implements OperatorPod {
       expandAll(container.args, variables),
     ];
     const words = commandLine(local.words, { command, args });
-    // The image's PATH would not lead to the local programs.
+    // Keep the local PATH, because the container's PATH would not find the programs on this machine.
     const env = {
       ...local.env,
       TMPDIR: '/tmp',

@@ -19,7 +19,10 @@ export interface Callback {
 export const isWorkload = (object: KubeObject): object is Deployment =>
   object.apiVersion === 'apps/v1' && object.kind === 'Deployment';
 
-/** `wanted` is the value of `--deployment`. Without it, the name of the local program decides between several candidates. */
+/**
+ * Finds the operator's container in the manifests. `wanted` is the value of `--deployment`. If that is not set and there are several
+ * candidates, the name of the local program is used to choose one.
+ */
 export function findOperator(
   objects: readonly KubeObject[],
   wanted: string | undefined,
@@ -51,7 +54,7 @@ export function findOperator(
       `use --deployment with one of: ${[...new Set(all.map(({ id }) => id))].join(', ')}`,
     );
   const { workload, container } = chosen;
-  // Manifests for "kubectl apply -n" name their namespace only in the bindings of their service account.
+  // Manifests written for "kubectl apply -n" mention their namespace only in the role bindings for their service account.
   const bound = objects
     .flatMap((object) => (object as ClusterRoleBinding).subjects ?? [])
     .find(
@@ -66,7 +69,8 @@ export function findOperator(
 }
 
 /**
- * The local command takes the place of the container's program. Flags at its end stay last, so that they override those of the manifests.
+ * Builds the operator's command line by replacing the container's program with the local command. The local command's trailing flags come
+ * last, so that they override the flags in the manifests.
  */
 export function commandLine(
   local: readonly string[],
@@ -116,7 +120,7 @@ export function servesPort(objects: readonly KubeObject[], wanted: number): bool
   );
 }
 
-/** Old kubebuilder projects have a line break as a placeholder. */
+/** Whether `caBundle` is set. Whitespace does not count, because old kubebuilder projects use a line break as a placeholder. */
 export function hasBundle({ caBundle = '' }: Callback): boolean {
   return (
     Buffer.from(caBundle ?? '', 'base64')

@@ -22,7 +22,7 @@ export interface Mount {
   readonly isReadOnly?: boolean | undefined;
 }
 
-/** The operator gets empty folders here, as in a container. */
+/** These paths are empty folders for the operator, as they would be in a container. */
 const PRIVATE = ['/tmp', '/run', '/var/run'];
 const READ_ONLY = ['/etc', '/run'];
 
@@ -49,7 +49,7 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
   const hasMountPoint = (path: string) =>
     mounts.has(path) && isFolder(path) === isFolder(mounts.get(path)?.source ?? '');
   const hostPaths: string[] = [];
-  // A folder of the host that lacks a mount point is rebuilt from its entries.
+  // Mount points cannot be created on the host, so a host folder that lacks one is recreated under `root`, entry by entry.
   const mirror = (folder: string) => {
     mkdirSync(join(root, folder), { recursive: true });
     for (const entry of attempt(() => readdirSync(folder, { withFileTypes: true })) ?? []) {
@@ -91,7 +91,10 @@ export function neededPaths({ words, env: { HOME = '', PATH = '' } }: Launch): s
   return [HOME, '/etc/resolv.conf', ...paths, ...surroundings];
 }
 
-/** Says what an operator without a mount namespace lacks. Throws if it could write to the host instead of a volume. */
+/**
+ * Returns a warning that lists the volumes that the operator cannot get without a mount namespace. Throws if the operator could write to a
+ * host folder in place of a volume.
+ */
 export function explainMissing(mounts: readonly Mount[], why: string): string {
   const isWritable = (path: string): boolean =>
     existsSync(path)

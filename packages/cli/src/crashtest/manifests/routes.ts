@@ -1,4 +1,4 @@
-/** Makes the operator's Services lead to its local process, and checks whether the process serves them. */
+/** Routes the operator's Services to its local process, and checks whether that process serves them. */
 import { connect } from 'node:tls';
 import {
   type Container,
@@ -51,7 +51,8 @@ export class Routes {
           annotations: { [MADE_FOR]: revision },
           ownerReferences: [{ apiVersion: 'v1', kind: 'Service', name: service, uid }],
         },
-        // A slice of type IPv4 may not have a loopback address. API servers also use this type, and kube-proxy ignores it.
+        // IPv4 slices must not contain loopback addresses, so use the FQDN type. API servers use FQDN slices too, but kube-proxy ignores
+        // them.
         addressType: 'FQDN',
         endpoints: [{ addresses: [LOOPBACK], conditions: { ready: true } }],
         ports,
@@ -64,7 +65,10 @@ export class Routes {
     }
   }
 
-  /** The checks that the operator's webhooks work, by what their failure means. An aggregated API blocks no other requests. */
+  /**
+   * Returns checks that the operator serves its webhooks, keyed by the message to show if they fail. APIServices are not checked, because
+   * an unavailable one does not block other requests.
+   */
   checks(objects: readonly KubeObject[]): Map<string, () => Promise<boolean>> {
     const checks = new Map<string, () => Promise<boolean>>();
     const services = this.#services(objects);

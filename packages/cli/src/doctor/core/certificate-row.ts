@@ -1,4 +1,4 @@
-/** The row about the certificates of an existing lab. Pure. */
+/** The `doctor` check for the certificates of an existing lab. Pure. */
 import { RENEW_BEFORE_MS } from '@kubelab/pki';
 import { type Facts, fine, type Verdict } from './facts.ts';
 

@@ -32,7 +32,7 @@ export interface Facts {
   readonly selinux?: 'enforcing' | 'permissive' | undefined;
   /** The proxy environment variables, unmodified. */
   readonly proxies: Readonly<Record<string, string>>;
-  /** The proxies of the lab's file, of `daemon.json` and of the Docker client's `config.json`. */
+  /** The proxy settings in the lab's configuration file, in `daemon.json` and in the Docker client's `config.json`. */
   readonly proxyFiles?: ProxyFiles | undefined;
   /** The time until the first of the lab's certificates expires. Negative if one has already expired. */
   readonly certificatesLeft?: { readonly leavesMs: number; readonly authoritiesMs: number } | undefined;
@@ -61,7 +61,7 @@ export interface KernelFacts {
 }
 
 export interface SubordinateIds {
-  /** How many user ids or group ids the user has, whichever is less. */
+  /** The number of subordinate user IDs or subordinate group IDs that the user has, whichever is smaller. */
   readonly count: number;
   /** The first id above the ranges of all users. */
   readonly firstFree: number;

@@ -1,4 +1,4 @@
-/** The rows about kernel features that a lab can do without. Their advice is limited to what the user can do on this machine. Pure. */
+/** The `doctor` checks for optional kernel features. They only suggest fixes that the user can apply on this machine. Pure. */
 import {
   BRIDGE_GAP,
   CONTROLLERS,

@@ -53,7 +53,7 @@ const NO_ENGINE = { nodes: 'wrong', engine: 'wrong' } as const;
 const ROOTLESS = { rootless: 'note', routes: 'note' } as const;
 const ids = (count: number, hasTools = true) => ({ subordinateIds: { count, hasTools, firstFree: 165_536 } });
 
-/** The machine, its rows that are not `ok`, and the expected messages. */
+/** Each case has a name, the machine's facts, the checks whose result is not `ok`, and a pattern for the expected messages. */
 const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>, RegExp])[] = [
   ['Ubuntu with Docker has no fault', ubuntu({}), {}, /Docker 28\.3\.3, rootful/],
   ['Docker 29.2 takes the client of the image', machine(ENGINES.docker29), {}, /Docker 29\.2\.1/],

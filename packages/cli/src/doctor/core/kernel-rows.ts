@@ -1,4 +1,4 @@
-/** The rows about the kernel on which nodes run, which may be that of the engine's virtual machine. Pure. */
+/** The `doctor` checks for the kernel on which nodes run, which may be in the container engine's virtual machine. Pure. */
 import { type DriverCapabilities, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict } from './facts.ts';
 

@@ -1,4 +1,4 @@
-/** The rows about ports, firewalls and internet access. Pure. */
+/** The `doctor` checks for ports, firewalls and internet access. Pure. */
 import {
   COMPOSE_PORTS,
   type DriverCapabilities,

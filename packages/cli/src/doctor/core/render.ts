@@ -4,7 +4,7 @@ const MARKS: Readonly<Record<Level, string>> = { ok: 'ok', note: 'note', warning
 const MARK_WIDTH = 9;
 const NAME_WIDTH = 10;
 
-/** A line for each row, and below it what is wrong and how to fix it. */
+/** Formats one line for each check, followed by its problem and fix, if any. */
 export function renderRows(rows: readonly Row[]): string {
   const indent = ' '.repeat(MARK_WIDTH + NAME_WIDTH);
   return rows

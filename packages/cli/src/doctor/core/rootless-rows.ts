@@ -1,4 +1,4 @@
-/** The rows about engines that run without root. Pure. */
+/** The `doctor` checks for rootless container engines. Pure. */
 import type { DriverCapabilities } from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict } from './facts.ts';
 

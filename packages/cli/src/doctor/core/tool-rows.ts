@@ -1,4 +1,4 @@
-/** The rows about the engine and the programs around it. Pure. */
+/** The `doctor` checks for the container engine and related tools. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { type DriverCapabilities, type EngineMode, refusalOf } from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict, wantsHollowNodes } from './facts.ts';

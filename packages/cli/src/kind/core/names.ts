@@ -4,7 +4,7 @@ import { isNodeName, NODE_NAME_MAX } from '@kubelab/lab/plan';
 
 export const DEFAULT_CLUSTER = 'kind';
 const CLUSTER_NAME = /^[a-z0-9.-]+$/;
-/** With `kind-` in front, such a name is a valid lab name. */
+/** Matches the cluster names that are valid lab names when prefixed with `kind-`. */
 const FITS_LAB_NAME = /^[a-z0-9-]{0,16}[a-z0-9]$/;
 
 export type Role = 'control-plane' | 'worker';
@@ -20,14 +20,16 @@ export function contextOf(cluster: string): string {
   return `kind-${cluster}`;
 }
 
-/** Lab names are short and have no dots, so some clusters get an abbreviation. */
+/** Returns the lab name for a kind cluster. Lab names must be short and have no dots, so some cluster names are abbreviated. */
 export function labNameOf(cluster: string): string {
   // Network namespaces are named LAB and LAB-NODE, so a lab name that ends like a node name could collide with another lab.
   const fits = FITS_LAB_NAME.test(cluster) && !isNodeName(cluster);
   return `kind-${fits ? cluster : abbreviate(cluster, 17)}`;
 }
 
-/** kind's names for nodes with these roles. The cluster's name is abbreviated if Kubernetes would reject one of them. */
+/**
+ * Returns the names that kind gives to nodes with these roles. The cluster name is abbreviated if a node name would otherwise be invalid.
+ */
 export function nodeNamesOf(cluster: string, roles: readonly Role[]): string[] {
   const counts = { 'control-plane': 0, worker: 0 };
   const endings = roles.map((role) => `-${role}${++counts[role] === 1 ? '' : counts[role]}`);
@@ -36,7 +38,7 @@ export function nodeNamesOf(cluster: string, roles: readonly Role[]): string[] {
   return endings.map((ending) => start + ending);
 }
 
-/** The start of the name and a hash of all of it, as a DNS label of at most this length. */
+/** Shortens a name to a DNS label of at most `length` characters: the start of the name, followed by a hash of the whole name. */
 function abbreviate(name: string, length: number): string {
   const hash = createHash('sha256').update(name).digest('hex').slice(0, 6);
   const words = name.slice(0, length - hash.length - 1).match(/[a-z0-9]+/g) ?? [];

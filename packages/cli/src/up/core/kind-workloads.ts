@@ -1,6 +1,7 @@
 /**
- * kind's workloads in `kube-system`. The ordinary controllers, the scheduler and the kubelets manage their pods. On a real node, such a
- * pod holds a placeholder container, the node runs the built-in component for it, and the readiness probe checks that component. Pure.
+ * kind's workloads in `kube-system`. The ordinary controllers, the scheduler and the kubelets manage their pods. On a real node, each of
+ * these pods only runs a placeholder container. The node runs kubelab's built-in component in its place, and the pod's readiness probe
+ * checks that component. Pure.
  */
 import {
   BUILT_IN_CONTAINER,
@@ -13,7 +14,7 @@ import {
 
 export const NAMESPACE = 'kube-system';
 export const DNS_LABELS = { 'k8s-app': 'kube-dns' };
-/** API servers put this label on the objects of every cluster. Exports leave such objects out. */
+/** API servers put this label on the default objects that every cluster has. Exports skip these objects. */
 export const BOOTSTRAPPED = { 'kubernetes.io/bootstrapping': 'true' };
 
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';

@@ -83,7 +83,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
   }
 }
 
-/** The first edition was recorded as `true`. */
+/** Parses the edition (the version of the installed CRDs) from the annotation. Edition 1 was recorded as `true`. */
 function editionOf(annotation: string | undefined): number {
   if (annotation === undefined) return 0;
   return annotation === 'true' ? 1 : Number(annotation);

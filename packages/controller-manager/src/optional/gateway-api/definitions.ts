@@ -26,7 +26,7 @@ import {
 } from './schema.ts';
 
 interface Kind {
-  /** The edition that introduced this kind. */
+  /** The edition (the version of kubelab's set of CRDs) that introduced this kind. */
   readonly edition?: number;
   readonly kind: string;
   readonly plural: string;
@@ -37,7 +37,7 @@ interface Kind {
   readonly versions: readonly string[];
   readonly spec: Schema;
   readonly status?: Schema;
-  /** Column name → path, in the order of `kubectl get`. Age follows them. */
+  /** Maps each `kubectl get` column to its JSON path, in display order. The Age column is added at the end. */
   readonly columns?: Readonly<Record<string, string>>;
 }
 
@@ -47,7 +47,7 @@ const count: Schema = { type: 'integer', format: 'int32' };
 const address = (isFound: boolean) =>
   object({ type: text(253, { default: 'IPAddress' }), [isFound ? 'value!' : 'value']: text(253) });
 const statusOf = (condition: string) => `.status.conditions[?(@.type=="${condition}")].status`;
-/** A namespace selection whose `from` is one of `ways`. */
+/** The schema of a namespace selection. Its `from` field must be one of `ways`, and defaults to `usual`. */
 const namespacesFrom = (ways: readonly string[], usual: string) =>
   object({ from: oneOf(ways, usual), selector: labelSelector }, { default: { from: usual } });
 

@@ -93,7 +93,7 @@ const condition = object({
 });
 export const conditions = list(condition, 8, ['type']);
 
-/** A list of conditions that defaults to these types as Pending, until a controller writes them. */
+/** The schema of a condition list. Its default has one condition for each of `types`, with the reason Pending. */
 export const pendingConditions = (...types: readonly string[]): Schema => ({
   ...conditions,
   default: types.map((type) => ({

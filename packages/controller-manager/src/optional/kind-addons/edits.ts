@@ -1,4 +1,6 @@
-/** Finds edits of a kind cluster's add-ons that kubelab's built-in components do not follow. Each result is an event message. Pure. */
+/**
+ * Detects add-on edits in a kind cluster that have no effect on kubelab's built-in components, and returns an event message for each. Pure.
+ */
 import {
   BUILT_IN_CONTAINER,
   builtInContainer,

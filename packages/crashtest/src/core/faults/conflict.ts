@@ -13,7 +13,7 @@ export interface Conflict {
   readonly type: 'conflict';
   readonly at: Moment;
   readonly subresource: string;
-  /** The operator's earlier writes to the same object. They identify the write, because its changed fields are not known in advance. */
+  /** How often the operator wrote this object before. The count identifies the write, whose changed fields are not known in advance. */
   readonly earlierWrites: number;
 }
 

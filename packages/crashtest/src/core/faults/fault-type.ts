@@ -9,14 +9,14 @@ export interface FaultType<F> {
   atWrite?(write: OperatorWrite): Candidate<F> | undefined;
   /** Plans a trial at a change that someone else made and that the operator reads. */
   atChange?(change: ExternalChange): Candidate<F> | undefined;
-  /** Plans the trials that depend on an undisturbed run as a whole. */
+  /** Plans trials from a whole baseline run, rather than from a single write or change. */
   inRun?(outcome: Outcome): Candidate<F>[];
   /** A note for the report if this type cannot be injected into the operator. Its trials are then dropped. */
   whyImpossible?(operator: OperatorFacts): string | undefined;
   inject(fault: F, injection: Injection): FaultHooks;
   /** A sentence for the report, with the operator as the implied subject. */
   describe(fault: F): string;
-  /** Tells apart the trials of this type that have the same `at`. */
+  /** Returns a key that distinguishes trials of this type with the same `at`. */
   variantOf?(fault: F): string;
   /** Checks the type's own fields in a replay file. */
   isValid?(fault: F): boolean;
@@ -45,7 +45,7 @@ export interface OperatorWrite {
   /** Whether the write creates an object with a generated name, so that a retry would create a second one. */
   readonly isDuplicable: boolean;
   readonly isWatched: boolean;
-  /** 0 if an interruption at this write is most likely to expose a bug, and higher otherwise. */
+  /** Added to the trial's rank. It is 0 for the writes at which an interruption is most likely to expose a bug. */
   readonly penalty: number;
 }
 
@@ -55,7 +55,7 @@ export interface ExternalChange {
   readonly until: Moment | undefined;
   readonly isWorkloadStep: boolean;
   readonly isWatched: boolean;
-  /** 0 if missing this change is most likely to expose a bug, and higher otherwise. */
+  /** Added to the trial's rank. It is 0 for the changes that are most likely to expose a bug if the operator misses them. */
   readonly penalty: number;
 }
 
@@ -87,7 +87,7 @@ export interface Injection {
   hasSeenError: boolean;
   begin(phase: Exclude<Phase, 'armed'>): void;
   killOperator(): void;
-  /** Whether a watch starts from a revision before the fault's change. */
+  /** Whether a watch starts from a revision older than the change at `fault.at`. */
   isBehind(watch: ApiRequest): boolean;
   /** Waits until it is known whether the pending events of a watch trigger the fault, and returns the phase. */
   phaseFor(watch: ApiRequest, isStart: boolean): Promise<Phase>;
@@ -110,7 +110,7 @@ export interface GuardedWrite {
   readonly precondition: string;
 }
 
-/** The points at which a fault acts. */
+/** The callbacks through which a fault acts during a trial. */
 export interface FaultHooks {
   /** Called when the change at `fault.at` is observed. */
   onMoment?(): void;

@@ -7,7 +7,7 @@ const SLOW_EVENT_MS = 100;
 
 export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
   atWrite({ at, isWatched, isDuplicable }) {
-    // An operator that does not see its own creation tends to repeat it.
+    // If an operator does not see an object that it has just created, it often creates the object again.
     const rank = isDuplicable ? RANK.best : at.action === 'create' ? RANK.good : RANK.medium;
     return isWatched ? { fault: { type: 'lag', at }, rank } : undefined;
   },
@@ -24,8 +24,8 @@ export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
       }
       if (isStart || injection.phase !== 'active' || !injection.writtenResources.has(watch.resource))
         return 'deliver';
-      // Operators often cross-check one stale cache against another, for example with a child's name in its owner's status. So events for
-      // the other resources that the operator writes are delayed, which lets it see each of their intermediate states.
+      // Operators often compare one cache with another, for example a cached child with the child's name in its owner's status. Events of
+      // the other resources that the operator writes are therefore delivered one at a time, so that it sees every intermediate state.
       await injection.delayEvent(SLOW_EVENT_MS);
       return 'deliver-one';
     },

@@ -8,13 +8,13 @@ export interface LateWrite {
   readonly type: 'late-write';
   readonly at: Moment;
   readonly subresource: string;
-  /** The operator's earlier writes to the same object. They identify the write, because its changed fields are not known in advance. */
+  /** How often the operator wrote this object before. The count identifies the write, whose changed fields are not known in advance. */
   readonly earlierWrites: number;
 }
 
 export const lateWrite: FaultType<LateWrite> = {
   atWrite({ at, write: { subresource }, earlierWrites, laterSteps }) {
-    // The order only matters if someone else changes the same object, or if the workload goes on.
+    // Delaying the write only matters if another client later changes the same object, or if the workload has further steps.
     const others = laterSteps.filter(({ write }) => write === undefined);
     const isContested = others.some(({ moment }) => moment.object === at.object);
     if (!isContested && !others.some(isWorkloadStep)) return undefined;

@@ -1,4 +1,7 @@
-/** Restarts the operator at `until`, or else after the workload, and shows it the cluster as it was before `at`. */
+/**
+ * Restarts the operator at the change `until`, or after the workload if there is none. The operator is then served the stale cluster state
+ * from before the change `at`.
+ */
 import type { Span } from '../run.ts';
 import { changeText } from '../words.ts';
 import { type FaultType, RANK } from './fault-type.ts';
@@ -24,7 +27,7 @@ export const oldView: FaultType<{ readonly type: 'old-view' } & Span> = {
       injection.begin('active');
       injection.killOperator();
     },
-    // FAULT-1: only a list that permits a stale answer gets one. Like a watch cache, the answer ignores the limit.
+    // FAULT-1: serve stale data only to list requests that allow it. Ignore `limit`, as the API server's watch cache does.
     onCachedList({ query }) {
       if (injection.phase !== 'active') return;
       query.set('resourceVersion', String((injection.revision ?? 0) - 1));

@@ -23,7 +23,7 @@ export const slowList: FaultType<SlowList> = {
     const own = outcome.steps.filter(
       ({ write, change }) => write && change.atMs >= outcome.run.workloadMs[0],
     );
-    // Work that is half done needs other kinds to continue, and finished work needs them to stay finished.
+    // Restart both during and after the work. Without the slow kind, the operator may fail to resume its work, or may redo finished work.
     const halfDone = (own.find(({ moment }) => moment.action === 'create') ?? own[0])?.moment;
     const restarts = [
       { at: outcome.lastStep, isSettled: true },
@@ -42,7 +42,7 @@ export const slowList: FaultType<SlowList> = {
     };
     let delay: Promise<void> | undefined;
     return {
-      // `onCommitted` comes a round trip later, by which time another goroutine or thread may have finished the work.
+      // Use `onMoment`, because `onCommitted` is called a round trip later, when another goroutine or thread may have finished the work.
       ...(fault.isSettled ? { onQuiet: kill } : { onMoment: kill }),
       async beforeRequest({ verb, resource, query }) {
         // A watch without a revision to start from also lists the existing objects.
@@ -66,8 +66,8 @@ async function untilIdle(injection: Injection): Promise<void> {
 }
 
 /**
- * The watched kinds that have objects. Custom resources that rarely change come first, because they configure how the others are handled.
- * Among equals, the kind that is listed last comes first, because an operator often waits for the lists that it starts with.
+ * Ranks the watched resources that have objects. Custom resources that rarely change come first, because they usually hold configuration.
+ * Ties go to the resource that the operator lists last, because an operator often waits only for its first lists.
  */
 function listedResources({ run }: Outcome): { resource: string; rank: number }[] {
   const watched = [...run.reads].flatMap((read) => /^watch (.*)/.exec(read)?.[1] ?? []);

@@ -112,7 +112,8 @@ export function BoardPage() {
             class={`nodes is-${layout.density}${lit === undefined ? '' : ' is-lighting'}`}
             style={{ '--columns': String(layout.columns) }}
           >
-            {/* Nodes are shown once pods and slices are loaded. Otherwise existing pods would be animated as new ones, and a stopwatch would not know which Services select them. */}
+            {/* Show the nodes only after pods and EndpointSlices have loaded. Otherwise existing pods would be animated as new ones,
+                and the recovery stopwatch would not know which Services select them. */}
             {(pods.isLoaded && (slices.isLoaded || slices.error !== undefined) ? sorted : []).map((node) => (
               <NodeBox
                 key={node.metadata.name}

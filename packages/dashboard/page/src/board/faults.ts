@@ -60,7 +60,7 @@ export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leade
         running.set({ ...watched, isOver: true });
       const what = faultBetween(before.current.get(member.name), member);
       const isKnown = running.value?.member === member.name && !running.value.isOver;
-      // A reset restarts members, which is not a fault.
+      // A lab reset restarts nodes and components, which does not count as a fault.
       const isRestart = what === 'ended' && lab.isBusy === true;
       if (what !== undefined && !isKnown && !isRestart)
         begin(member, what, faultAgeMs(member.name, lab.lastFault, Date.now()));

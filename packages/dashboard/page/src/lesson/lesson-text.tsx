@@ -8,7 +8,7 @@ export type Typist = ((text: string) => void) | undefined;
 
 const COPIED_MS = 1200;
 const CTRL_C = '\x03';
-/** A shell discards its input while it handles an interrupt. */
+/** The delay between sending Ctrl+C and typing a command, because a shell discards input while it handles an interrupt. */
 const AFTER_INTERRUPT_MS = 300;
 
 /** Renders a lesson's text from parsed elements, never from raw HTML, and only with the attributes that are set here. */

@@ -5,7 +5,7 @@ import { source, type Stream } from '../api/source.ts';
 const RETRY_MS = 1500;
 const OUTPUT_CHARACTERS_MAX = 4000;
 
-/** The latest lesson state from the tutor, and the error if the connection to the tutor was lost. */
+/** Returns the latest lesson state from the tutor process (`kubelab learn`), and an error message if the connection to it was lost. */
 export function useLessonView(): {
   readonly view: LessonView | undefined;
   readonly lost: string | undefined;

@@ -8,7 +8,10 @@ import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 
 const REFRESH_MS = 5000;
-/** Finding an object's dependents lists many kinds, so a result that took many requests is refreshed less often. */
+/**
+ * The refresh delay for each API request that the last result needed. Finding an object's dependents requires listing many kinds, so such
+ * results are refreshed less often.
+ */
 const REFRESH_MS_PER_READ = 400;
 
 /** The result of `kubelab why`: a card for a problem, or a note for an object that is healthy or was not examined. */

@@ -35,7 +35,7 @@ export async function findMoment(timeMs: number): Promise<Moment & { readonly is
       const { items } = await kube<Leases>(
         `${LEASES}?resourceVersion=${guess.probe}&resourceVersionMatch=Exact`,
       );
-      // Without a Lease, the revision predates the first node and its time is unknown. Treat it as compacted.
+      // If no Lease exists at this revision, it predates the first node and its time is unknown. Treat the revision as compacted.
       if (!learn(guess.probe, items ?? [])) floor = Math.max(floor, guess.probe + 1);
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 410) throw error;

@@ -16,7 +16,7 @@ export function Saving({ at, onClose }: Props) {
   const [name, setName] = useState(() => `at-${new Date().toTimeString().slice(0, 8).replaceAll(':', '')}`);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState('');
-  /** Set once the user has been told that the name is taken, or that the current state cannot be saved. */
+  /** True once the user has been warned that the name is taken, or that no undo save can be made. The next submit proceeds anyway. */
   const [isWarned, setWarned] = useState(false);
   const act = async () => {
     const path =

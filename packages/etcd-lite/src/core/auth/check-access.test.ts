@@ -11,7 +11,10 @@ function request(body: Init<InternalRequest>): InternalRequest {
   return internalRequestCodec.decode(internalRequestCodec.encode({ proposer: 'm', id: 1, term: 1, ...body }));
 }
 
-/** r may read and write r…, w may write w…, and o may read o…; each user has the role of its name. */
+/**
+ * Creates the users r (read and write), w (write only) and o (read only). Each user has a role of the same name, which covers the keys that
+ * start with that name.
+ */
 function machineWithUsers(): StateMachine {
   const machine = new StateMachine();
   const { auth } = machine.state;

@@ -13,10 +13,10 @@ export type JoinStep =
 /**
  * Decides how a member without data starts. Only the other members can tell whether it is new or has lost its data.
  *
- * If any of them has data, the leader decides. Otherwise the cluster is bootstrapped as soon as a majority of the members is new, because
- * no quorum can then remember an earlier decision. A member that has just bootstrapped counts as new only if it asked this member first
- * (`hasAsked`). If it did not, the cluster may have committed entries with this member before it lost its data. That does not matter if all
- * members respond and none has data.
+ * If any other member has data, the leader decides. Otherwise the cluster is bootstrapped as soon as a majority of the members is new,
+ * because no quorum can then remember an earlier decision. A peer that has just bootstrapped counts as new only if it queried this
+ * member first (`hasAsked`). Otherwise this member may have helped to commit entries and then lost its data. This check is not needed
+ * if all members respond and none has data.
  * Invariants
  *   CONF-7  a cluster is bootstrapped only by a majority without data, none of which knows of a member with data
  */

@@ -36,8 +36,8 @@ export function* hashKv(store: MvccStore, revision: number): Generator<undefined
 }
 
 /**
- * Selects the versions to hash. At or below the compacted revision, that is the newest version of each key, unless it is a deletion or has
- * been replaced by the requested revision. As in etcd, nothing is omitted if no key exists at the requested revision.
+ * Selects the versions to hash. Of a key's versions at or below the compacted revision, only the newest is selected, and only if it is not
+ * a deletion and is still current at `hashRevision`. As in etcd, nothing is omitted if no key exists at `hashRevision`.
  */
 function* selectVersions(store: MvccStore, hashRevision: number) {
   const { compactRevision } = store;

@@ -286,8 +286,8 @@ export class MvccStore {
   }
 
   /**
-   * Only keys that were changed up to the compacted revision can have versions to drop, and the log names all of
-   * these keys.
+   * Drops compacted versions for the next batch of log entries. Scanning the log is enough, because it lists every key that was changed up
+   * to the compacted revision, and other keys have no versions to drop.
    */
   #sweepLog(from: number): void {
     const revision = this.#compactRevision;
@@ -295,7 +295,7 @@ export class MvccStore {
     const end = Math.min(upTo, from + SWEEP_CHANGES);
     for (let at = from; at < end; at++) {
       const version = this.#log[at];
-      // If the version was already dropped, its key has been handled, so a key with many versions is only handled once.
+      // Skip a version that was already dropped, so that a key with many versions is processed only once.
       if (version?.isKept() === true) this.#forget(version.history, revision);
     }
     this.#sweptTo = end;

@@ -1,7 +1,7 @@
 /** Something that is stored in a slab and can be moved to another one. */
 export interface Tenant {
   readonly wireLength: number;
-  /** Returns false if it is not needed any more, and so need not be moved. */
+  /** Returns false if this item is no longer needed, and so does not have to be moved. */
   isKept(): boolean;
   /** Copies this item into `slab`, at the offset `slab.used`. */
   moveTo(slab: Slab): void;

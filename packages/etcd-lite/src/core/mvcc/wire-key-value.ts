@@ -25,8 +25,8 @@ export interface WireKeyValue {
 }
 
 /**
- * Reads what `KeyVersion` has written, without copying: fields in ascending order, zeroes left out. A general codec
- * would be several times slower, because it makes an object. Throws a `RangeError` for anything else.
+ * Decodes a `KeyValue` as `KeyVersion` encodes it (fields in ascending order, zero values omitted), without copying the value. Throws a
+ * `RangeError` for any other encoding. A general protobuf decoder would be several times slower, because it builds a message object.
  */
 export function readKeyValue(bytes: Buffer): WireKeyValue {
   const reader = new VarintReader(bytes);

@@ -58,7 +58,7 @@ export function electionService(services: LocalServices) {
     return { header: await remove(clientOf(call), given(leader)) };
   }
 
-  /** Yields the values of one leader after the other. */
+  /** Streams the current leader's value, and continues with the next leader whenever the leader changes. */
   async function observe(
     { name }: LeaderRequest,
     stream: ServerStream<unknown, LeaderResponse>,

@@ -5,7 +5,7 @@ import { memberRecord } from '../../testing/member-record.ts';
 import type { PeerUrls } from '../../transport/peers.ts';
 import { ClusterView } from './cluster-view.ts';
 
-/** Member a of the members a and b, and the calls that its connections received. */
+/** Creates member a's view of a cluster with the members a and b. `told` records the calls of `onOthers`. */
 function memberA() {
   const members = new ReplicatedMembers([memberRecord('a'), memberRecord('b')]);
   const told: PeerUrls[] = [];

@@ -8,7 +8,7 @@ import type { Founding } from './founding.ts';
 
 export interface ClusterViewOptions {
   readonly founding: Pick<Founding, 'clusterId' | 'raftId'>;
-  /** Returns the replicated state, which every snapshot replaces. */
+  /** Returns the current member list. This is a function, because installing a snapshot replaces the list. */
   readonly members: () => ReplicatedMembers;
   /** Called when other members were added, removed or moved. */
   readonly onOthers: (others: PeerUrls) => void;
@@ -16,7 +16,7 @@ export interface ClusterViewOptions {
   readonly onRemoved: () => void;
 }
 
-/** More addresses than any cluster has. Beyond this, the oldest is dropped, so that unknown callers cannot exhaust memory. */
+/** The maximum number of reported peer addresses to keep. The oldest is dropped first, so that unknown callers cannot exhaust memory. */
 const MET_MAX = 64;
 
 /** This member's view of the cluster, including its own identity. */
@@ -63,9 +63,9 @@ export class ClusterView {
   }
 
   /**
-   * Records the address that a connecting member reports. The log may not have it yet, because the caller may have been added or moved
-   * after the last entry applied here. If the caller is the leader, that entry could never arrive unless this member can respond. The same
-   * applies to a member that was started at a new address before the member list was updated. (etcd responds on the incoming stream.)
+   * Records the address that a connecting member reports. The local log may not have that address yet, because the caller may have been
+   * added or moved after the last entry applied here, or restarted at a new address before the member list was updated. If the caller is
+   * the leader, this member has to respond to it in order to receive the missing entries. (etcd instead responds on the incoming stream.)
    */
   met(raftId: string, urls: readonly string[]): void {
     if (raftId === this.raftId) return;

@@ -22,7 +22,7 @@ export function entriesToBeAlone(initial: InitialState, before: ReplicatedMember
   const { snapshotIndex, snapshotTerm, entries } = initial.log;
   const lastIndex = entries.at(-1)?.index ?? snapshotIndex;
   const term = Math.max(initial.hardState.term, entries.at(-1)?.term ?? snapshotTerm);
-  // One member at a time, as in every change. The entries are applied before this member campaigns.
+  // Use one entry for each member, as in any membership change. The entries are applied before this member starts an election.
   return changes.map((change, i) =>
     changeEntry({ change, proposer: self, id: 0 }, { term, index: lastIndex + 1 + i }),
   );

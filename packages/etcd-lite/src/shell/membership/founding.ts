@@ -117,7 +117,7 @@ function checksumOf(stored: StoredFounding): number {
   return crc32(JSON.stringify(stored));
 }
 
-/** The file calls an incarnation `life`, as earlier releases did, so that all releases can read each other's data. */
+/** The file stores `incarnation` under the key `life`, as earlier releases did, so that all releases can read each other's data. */
 type Stored<T> = Omit<T, 'incarnation' | 'members'> & { readonly life?: string };
 type StoredFounding = Stored<Founding> & { readonly members: readonly Stored<MemberRecord>[] };
 

@@ -44,7 +44,8 @@ export class JoinRequests {
     if (!leadership.isLeader) throw new EtcdError('notLeader');
     const member = clusterView.members.get(request.raftId) ?? clusterView.members.at(request.peerUrls);
     if (member === undefined) throw new RpcError(StatusCode.FAILED_PRECONDITION, REMOVED_TEXT);
-    // Either the caller is a different process, or the leader has not noticed yet that the member's old connection has closed.
+    // The member still appears to be connected. Either the caller is a second process with the same identity, or the leader has not noticed
+    // yet that the old connection has closed.
     if (this.#options.isConnected(member.raftId)) {
       throw new RpcError(StatusCode.UNAVAILABLE, `member ${member.raftId} is up, and has not lost its data`);
     }
@@ -82,7 +83,7 @@ export class JoinRequests {
     );
   }
 
-  /** True for a voter in a two-voter cluster, where nothing can have been committed without that voter since it was added. */
+  /** Whether the member is one of exactly two voters. If so, every entry committed since it was added needed its acknowledgement. */
   #isSecondVoter(raftId: string): boolean {
     const { voters } = this.#options.raft.status().conf;
     return voters.length === 2 && voters.includes(raftId);

@@ -55,7 +55,7 @@ export interface MembershipHost {
 /** As in etcd, this delay lets the other members learn of the removal before the connections close. */
 const REMOVED_DELAY_MS = 1000;
 
-/** Combines all parts that deal with the members of the cluster. */
+/** Groups the components that manage cluster membership: the cluster view, member changes, join requests, promotion and handover. */
 export class MembershipManager {
   readonly clusterView: ClusterView;
   readonly changes: MemberChanges;

@@ -12,11 +12,13 @@ export interface HandoverOptions {
   readonly log: Logger;
   readonly electionMs: number;
   readonly wake: () => void;
-  /** Called when the transfer is over. Raft accepts no proposals during one, so requests that waited are proposed then. */
+  /**
+   * Called when the leadership transfer ends. Raft rejects proposals during a transfer, so the waiting requests are proposed afterwards.
+   */
   readonly onOver: () => void;
 }
 
-/** Transfers leadership while the leader still works, so that the others need no election. */
+/** Transfers leadership while the current leader is still running, so that the other members need not wait for an election timeout. */
 export class Handover {
   readonly #options: HandoverOptions;
 
@@ -40,7 +42,7 @@ export class Handover {
     }
   }
 
-  /** Called before a leader stops. Resolves even if there is no one to hand over to. */
+  /** Transfers leadership to another member before this one stops. Resolves even if no member can take over. */
   async toTransferee(): Promise<void> {
     const { raft, leadership, peers, log } = this.#options;
     if (!leadership.isLeader) return;

@@ -16,7 +16,7 @@ class World {
   applied = 0;
   stateBytes = 0;
   released = 0;
-  /** The matching index of each follower. */
+  /** Each follower's match index: the last log entry that it is known to have. */
   match: Record<string, number> = {};
   readonly checkpointer = new Checkpointer(new MemoryDisk(), '/snap', 7, silentLogger);
   readonly keeper: LogKeeper;

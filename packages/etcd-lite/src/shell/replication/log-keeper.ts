@@ -44,10 +44,10 @@ export class LogKeeper {
   readonly #options: LogKeeperOptions;
   /** Bytes of log entries applied since the newest checkpoint was started. */
   #bytesSinceCheckpoint = 0;
-  /** Bytes of all entries applied since the start, and of those that were dropped from memory. */
+  /** The total size of all entries applied since startup, and the total size of the entries that were dropped from memory. */
   #appliedBytes = 0;
   #goneBytes = 0;
-  /** About one mark per `MARK_BYTES`. */
+  /** Log indexes with their cumulative sizes. A mark is recorded about once per `MARK_BYTES` of applied entries. */
   #marks: Mark[] = [];
   #writing: Promise<void> | undefined;
 

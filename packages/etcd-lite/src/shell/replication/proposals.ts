@@ -11,7 +11,7 @@ export interface ProposalsOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   readonly requestBytesMax: number;
-  /** The first id. It must not have been used before this member's last restart. */
+  /** The first request id. It must differ from all ids that this member used before its last restart. */
   readonly firstId: number;
   /** This member's current term. */
   readonly term: () => number;
@@ -29,7 +29,7 @@ interface Waiter {
   reject(error: unknown): void;
 }
 
-/** Beyond this number requests are rejected with etcd's "too many requests". */
+/** The maximum number of pending requests. Further requests are rejected with etcd's "too many requests" error. */
 const WAITERS_MAX = 5000;
 
 /**
@@ -96,8 +96,8 @@ export class Proposals {
   }
 
   /**
-   * Called when the state was replaced by a later one. It may or may not contain the pending requests, so they cannot be proposed again
-   * without the risk of applying them twice (SM-3).
+   * Called when a snapshot has replaced the state. The snapshot may or may not include the requests that were already proposed, so they are
+   * rejected: proposing them again could apply them twice (SM-3).
    */
   restored(): void {
     for (const waiter of this.#waiters.values()) {

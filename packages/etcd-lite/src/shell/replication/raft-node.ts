@@ -13,7 +13,7 @@ import type {
 import { entryToWire, hardStateToWire } from '../../transport/message-codec.ts';
 import type { WalRecord } from '../../wire.ts';
 
-/** The functions of the member that the driver calls. */
+/** The dependencies of `RaftNode`, and the callbacks through which it calls the rest of the member. */
 export interface RaftNodeOptions {
   readonly raft: Pick<Raft, 'leader' | 'tick' | 'step' | 'hasReady' | 'ready' | 'persisted' | 'advance'>;
   readonly clock: Clock;
@@ -49,7 +49,7 @@ const ELECTION_TYPES: ReadonlySet<MessageType> = new Set([
   'vote-response',
 ]);
 
-/** A Ready that is not advanced yet. */
+/** A Ready that was taken from the Raft core, but for which `advance` has not been called yet. */
 interface Taken {
   readonly ready: Ready;
   isPersisted: boolean;
@@ -67,7 +67,7 @@ interface Taken {
  */
 export class RaftNode {
   readonly #options: RaftNodeOptions;
-  /** The Readies that are not advanced yet, in order. */
+  /** The Readies for which `advance` has not been called yet, in order. */
   readonly #taken: Taken[] = [];
   readonly #traffic = new Traffic();
   #isAwake = false;

@@ -36,7 +36,10 @@ export class TlsPort {
     if (!this.takeByName(socket)) handOver(socket, this.#httpsServer(undefined));
   }
 
-  /** Returns false without touching the connection if all host names on this port are handled the same way. */
+  /**
+   * Handles the connection according to its SNI host name. Returns false, without reading from the connection, if all host names on this
+   * port are handled the same way.
+   */
   takeByName(socket: Socket): boolean {
     const listeners = this.#options.listeners();
     for (const [authorities, server] of this.#https) {

@@ -22,7 +22,7 @@ import {
 
 /** Listeners cannot use the ports of the node's own processes: DNS, the kubelet, kube-proxy and this one. */
 const NODE_PORTS: ReadonlySet<number> = new Set([53, 9153, 10_248, 10_249, 10_250, 10_254, 10_256]);
-/** Every node notices a missing status. Each waits a random time up to this limit, so that usually only one writes it. */
+/** The maximum random delay before a status write. The controller runs on every node, and the delay usually lets just one of them write. */
 const STATUS_DELAY_MS = 500;
 const EMPTY: GatewayPlan = {
   listeners: [],
@@ -190,7 +190,7 @@ export class GatewayWatcher {
       if (isOurClass(each)) await this.#write(GatewayClass, each, classStatus(each));
     }
     const routes = this.#routes;
-    // With incomplete caches, a route's status would say that its Service does not exist.
+    // Wait for the caches to sync. Otherwise a route's status could wrongly report that its Service does not exist.
     if (routes?.hasSynced() !== true || !this.#deps.backends.isComplete) return;
     if (!this.#optionalKinds().every((kind) => kind.isComplete)) return;
     const plan = this.#current();

@@ -77,7 +77,7 @@ function cellAt(cell: Cell, nowMs: number): unknown {
   return `${before}${humanDuration(Math.max(0, nowMs - Date.parse(since)))}${after}`;
 }
 
-/** Each kind is recorded in only one version, so a request for any version of a group returns all its kinds. */
+/** Answers a discovery request. Each kind is recorded in only one version, so any version of a group returns all kinds of that group. */
 function discovery({ history: { kinds } }: Replay, path: string): unknown {
   if (path === '/apis') {
     const versions = new Map(

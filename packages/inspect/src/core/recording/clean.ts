@@ -15,7 +15,7 @@ import { certificatesIn, partsOf } from './redact/secret-parts.ts';
 
 export { LEFT_OUT };
 
-/** Words that the dashboard needs in order to read objects and traces, besides those in the API's schemas. */
+/** Words that are never redacted, because the dashboard needs them to read objects and traces. Words from the API schemas are kept too. */
 const COMMON_WORDS = [
   'true false null True False Unknown None Ready Normal Warning',
   'create update patch delete watch report binding eviction finalize mark',
@@ -23,7 +23,7 @@ const COMMON_WORDS = [
 const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)`;
 const ONLY_TIME = new RegExp(`^${TIME}$`);
 const LEADING_TIME = new RegExp(`^${TIME} `);
-/** Smaller numbers are ports, counts and sizes. */
+/** Numbers below this value are not treated as secrets, because they are usually ports, counts or sizes. */
 const SECRET_NUMBER_MIN = 100_000;
 /** Data that is nested more deeply is removed without being inspected. */
 const DEPTH_MAX = 200;
@@ -75,7 +75,9 @@ export class Cleaner {
     ) as T;
   }
 
-  /** Keeps every line and its timestamp. The search does not see the timestamps, so it finds values that span several lines. */
+  /**
+   * Redacts a log, keeping every line and its timestamp. Timestamps are stripped during the search, so that multi-line values are found.
+   */
   cleanLog(log: string): string {
     const lines = log.split('\n');
     const times = lines.map((line) => LEADING_TIME.exec(line)?.[0] ?? '');
@@ -166,7 +168,7 @@ function knownValuesOf(secrets: readonly object[]): KnownValues {
   return known;
 }
 
-/** Go and Python print bytes as 0 to 255, and Java as -128 to 127. */
+/** Accepts both unsigned and signed bytes, because Go and Python print bytes as 0 to 255, and Java as -128 to 127. */
 function isByte(item: unknown): item is number {
   return typeof item === 'number' && item >= -128 && item <= 255;
 }
@@ -183,7 +185,7 @@ function namesIn(object: object): string[] {
   ].filter((name) => typeof name === 'string');
 }
 
-/** The object or list in a text such as `last-applied-configuration`. */
+/** Parses a text that holds a JSON object or array, such as `last-applied-configuration`. Returns undefined for any other text. */
 function jsonIn(text: string): unknown {
   return /^\s*[[{]/.test(text) ? attempt<unknown>(() => JSON.parse(text)) : undefined;
 }

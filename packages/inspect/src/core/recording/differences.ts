@@ -6,7 +6,7 @@ import type { RecordedObject } from './format.ts';
 export interface Difference {
   /** Field names, with the names of list items in brackets: `status`, `conditions`, `[Ready]`. */
   readonly path: readonly string[];
-  /** Undefined for a field that was added, or removed. */
+  /** `before` is undefined if the field was added, and `after` is undefined if it was removed. */
   readonly before: unknown;
   readonly after: unknown;
 }
@@ -58,7 +58,7 @@ export function managerOf(
   return timeMs - Date.parse(newest?.time ?? '') < ENTRY_AGE_MS_MAX ? newest?.manager : undefined;
 }
 
-/** The keys of list items are not known here, so any item matches. */
+/** Whether a `managedFields` entry owns the field at this path. The keys of list items are not known here, so any item matches. */
 function owns(fields: unknown, [step, ...rest]: Difference['path']): boolean {
   if (!isFields(fields)) return false;
   if (step === undefined || Object.keys(fields).length === 0) return true;

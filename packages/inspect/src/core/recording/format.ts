@@ -30,7 +30,7 @@ export interface History {
   readonly first: number;
   readonly last: number;
   readonly kinds: readonly RecordedKind[];
-  /** In the order of their revisions. Those up to `first` are the objects that existed then. */
+  /** All object versions in revision order. Versions up to revision `first` make up the initial state. */
   readonly versions: readonly Version[];
 }
 
@@ -68,7 +68,7 @@ export type Cell = string | number | boolean | null | readonly [before: string, 
 
 export interface RecordedFault {
   readonly atMs: number;
-  /** A reset has no member names, and restores all members. */
+  /** For a `reset`, `members` is empty, because a reset restores all members. */
   readonly operation: Operation | 'reset';
   readonly members: readonly string[];
 }

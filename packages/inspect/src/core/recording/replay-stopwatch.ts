@@ -9,7 +9,10 @@ const STEP_MS = 100;
 /** With Kubernetes' default timings, pods stay on a dead node for six minutes. */
 const GIVE_UP_MS = 10 * 60_000;
 
-/** The last fault of a single node up to that time. For faults of other members, the objects show no recovery stages. */
+/**
+ * Returns the last fault up to `timeMs` that affected a single node. Faults of other components are ignored, because the recorded objects
+ * do not show their recovery.
+ */
 export function lastNodeFault({ recording, startMs }: Replay, timeMs: number): RecordedFault | undefined {
   const isNode = (name?: string) =>
     recording.members.some((member) => member.name === name && member.kind === 'node');

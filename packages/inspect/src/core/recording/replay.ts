@@ -9,7 +9,7 @@ import { actorOf } from '../trace/words.ts';
 import { differences, managerOf } from './differences.ts';
 import { type History, idOf, type RecordedObject, type Recording, type Version } from './format.ts';
 
-/** A version other than a deletion. */
+/** A version in which the object exists, as opposed to one that records its deletion. */
 export type Present = Version & { readonly object: RecordedObject };
 
 const EFFECTS: Readonly<Record<Operation | 'reset', Partial<Member>>> = {

@@ -30,9 +30,9 @@ export interface Trace {
   readonly isKnown: boolean;
   /** The write that caused the traced one. */
   readonly cause?: { readonly revision: number; readonly text: string } | undefined;
-  /** The revision of the same object's change before this one. */
+  /** The revision of the previous change to the same object. */
   readonly previous?: number | undefined;
-  /** The first is the root, and each comes after its parent. */
+  /** The first span is the root, and every other span comes after its parent. */
   readonly spans: readonly Span[];
   /** Sentences that say what is missing. */
   readonly notes: readonly string[];

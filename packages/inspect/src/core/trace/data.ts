@@ -7,7 +7,10 @@ export interface Step extends TraceStep {
   readonly raft?: readonly [number, number] | undefined;
 }
 
-/** The answer to the dashboard's `GET /traces`: the steps of all API servers. With `?since=<cursor>` it has only newer ones. */
+/**
+ * The response to the dashboard's `GET /traces`: the steps recorded by all API servers. With `?since=<cursor>`, only newer steps are
+ * returned.
+ */
 export interface TraceData {
   readonly steps: readonly Step[];
   /** Sentences that say which steps could not be read. */
@@ -16,7 +19,9 @@ export interface TraceData {
   readonly resets?: readonly Reset[] | undefined;
 }
 
-/** A reset writes directly to etcd, so only the revisions of its writes are known: from the first (exclusive) to the second (inclusive). */
+/**
+ * A reset of the lab. It writes directly to etcd, so only the range of its revisions is known: `after` is exclusive, `last` is inclusive.
+ */
 export interface Reset {
   readonly atMs: number;
   readonly revisions: readonly [after: number, last: number];

@@ -5,7 +5,7 @@ import { timeWords } from './words.ts';
 
 export interface Row {
   readonly span: Span;
-  /** The branches to its left, such as `│ ├ `. */
+  /** The tree lines drawn to the left of the span, such as `│ ├ `. */
   readonly branches: string;
   /** Additional information about the span. */
   readonly remark: string;
@@ -20,7 +20,10 @@ const INFERENCES = {
   object: 'attached as a write to the same object',
 } as const;
 
-/** Unless `hasPhases`, only the root shows its admission, commit and watches. */
+/**
+ * Converts a trace to rows. The admission, commit and watch phases are shown for every write if `hasPhases` is set, and otherwise only for
+ * the root.
+ */
 export function rowsOf({ spans }: Trace, hasPhases: boolean): Row[] {
   const [root] = spans;
   if (root === undefined) return [];

@@ -40,7 +40,7 @@ export function admissionStep(
   return `Meet the requirement of policy ${policy}, or delete its binding with ${unbind}.`;
 }
 
-/** `what` is what the controller fails to create, such as `pods`. */
+/** Explains why the API server rejects a controller's requests. `what` names the objects that cannot be created, such as `pods`. */
 export function whyRejected(
   facts: Facts & Partial<Rejected>,
   what: string,

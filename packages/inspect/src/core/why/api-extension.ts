@@ -22,7 +22,7 @@ import { type Backends, gatherBackends } from './service.ts';
 
 const HTTPS = 443;
 
-/** Adds the alternative of deleting an object that was left behind when its server was uninstalled. */
+/** Extends the advice with an alternative: delete the object, in case it was left behind when its server was uninstalled. */
 function orDelete(facts: Facts, { next, ...rest }: Explanation): Explanation {
   return {
     ...rest,
@@ -68,7 +68,7 @@ export const webhookRules: Rules<ValidatingWebhookConfiguration, Backends> = {
   },
 };
 
-/** The step for a CRD whose conversion webhook fails. */
+/** The suggested next step for a CRD whose conversion webhook fails. */
 export function conversionStep(command: string): string {
   const loss =
     'Without it, objects only get a new `apiVersion`, and can lose the fields that differ between versions.';

@@ -150,7 +150,7 @@ function missingObject(facts: Facts, message = '', evidence?: string): Explanati
   );
 }
 
-/** `own` has only the events about this container. */
+/** Collects the facts about one container of the pod. In the result, `own` contains only the events about that container. */
 function containerOf(facts: Facts<Pod>, name: string) {
   const isNamed = (container: { readonly name: string }) => container.name === name;
   const init = facts.object?.spec.initContainers?.find(isNamed);

@@ -11,8 +11,8 @@ function isBuiltIn({ group }: Kind): boolean {
 }
 
 /**
- * The API has no index of owners, so this lists each kind. With `likely`, only the usual kinds are searched for a built-in object. For a
- * custom resource, other custom resources, autoscalers, budgets and volumes are searched too.
+ * Finds an object's dependents by listing each kind, because the API has no index of owners. If `breadth` is `likely`, only the usual kinds
+ * are listed for a built-in owner. For a custom resource, other custom resources, autoscalers, budgets and volumes are listed too.
  */
 export async function dependentsOf(
   owner: AnyObject,

@@ -28,7 +28,10 @@ export interface Facts<T = AnyObject> {
   readonly events: readonly Event[];
   /** The node of a pod. */
   readonly node?: Node | undefined;
-  /** The other object that this one waits for: a claim of a pod, a pod of a workload or Service, an object in a namespace. */
+  /**
+   * The object that this one is waiting for. For example, a pod waits for a claim, a workload or Service for a pod, and a namespace for an
+   * object in it.
+   */
   readonly awaited?: Facts | undefined;
   /** What could not be read, with the reason. */
   readonly unread?: readonly string[];
@@ -47,10 +50,10 @@ export interface Explanation {
   readonly answer: string;
   /** Messages quoted from the cluster's components. */
   readonly evidence: readonly string[];
-  /** If the cause is in another object: the sentence about the subject, and the sentence about the cause. */
+  /** Set if the cause is in another object. The first sentence says what the subject is waiting for, and the second describes the cause. */
   readonly sentences?: readonly [waits: string, cause: string];
   readonly next: string;
-  /** Set if `next` advises waiting: what to do instead when the object has not changed for a long time. May be empty. */
+  /** Alternative advice that is shown if `next` says to wait but the object has not changed for a long time. May be empty. */
   readonly whenOverdue?: string | undefined;
 }
 

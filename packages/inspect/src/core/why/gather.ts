@@ -51,7 +51,7 @@ class Question {
     return answer as Promise<T | undefined>;
   };
 
-  /** `chain` has the objects that led to this one. */
+  /** Gathers the facts about `subject`. `chain` lists the objects whose examination led to this one. */
   async about(subject: Subject, chain: readonly Subject[]): Promise<Facts> {
     const first = this.#lookup(subject, chain, subject.namespace);
     const object = await first.get<AnyObject>(subject, subject.name);

@@ -202,7 +202,7 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
   },
 };
 
-/** Allows for the controller's status update, and for a browser's clock skew. */
+/** A tolerance for the delay of the controller's status update, and for a browser's clock skew. */
 const START_SLACK_MS = 5000;
 
 /** The controller skips a scheduled time whose deadline has passed, usually without an event, so the schedule is checked here. */

@@ -1,4 +1,4 @@
-/** What NetworkPolicies mean for a pod, and for the connections to a Service. */
+/** Explains how NetworkPolicies affect a pod and the connections to a Service. */
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
@@ -60,7 +60,7 @@ function coversPort(
   return ports.length === 0 || ports.some(covers);
 }
 
-/** Undefined if that depends on who the client is, or on its address. */
+/** Whether the ingress rule allows the client. Returns undefined if the answer depends on an unknown client or on the client's address. */
 function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): boolean | undefined {
   if (from.length === 0) return true;
   if (client === undefined) return undefined;

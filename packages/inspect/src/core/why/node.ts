@@ -69,7 +69,7 @@ export const nodeRules: Rules<Node, { lease: Lease | undefined }> = {
   },
 };
 
-/** `noun` is how the next step refers to the node. */
+/** Explains why a node is not Ready. `noun` is the word that the advice uses for the node. */
 export function whyNotReady(node: Node, noun = 'it'): Explanation | undefined {
   const { name } = node.metadata;
   const ready = getCondition(node.status?.conditions, 'Ready');
@@ -121,12 +121,12 @@ export function reviveStep(member: string, noun = 'it'): string {
   return `Start ${noun} with ${start}. If \`kubelab status\` shows it as paused or cut off, use ${resume} or ${reconnect}.`;
 }
 
-/** The process of the lab that a pod in kube-system represents. */
+/** Returns the name of the lab process that a pod in kube-system represents. */
 export function memberOf({ metadata }: Pod): string {
   return metadata.annotations?.['kubelab.dev/member'] ?? metadata.name;
 }
 
-/** Allows for a late renewal, and for a browser's clock skew. */
+/** A tolerance for a late Lease renewal, and for a browser's clock skew. */
 const LEASE_SLACK_MS = 5000;
 
 export function hasExpired(lease: Lease | undefined, nowMs: number): boolean {

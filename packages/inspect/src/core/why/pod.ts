@@ -49,7 +49,7 @@ interface Owner extends AnyObject {
 }
 
 interface Related extends Unscheduled {
-  /** Only read for a pod that is not ready. */
+  /** The pod's owner. It is only fetched if the pod is not ready. */
   owner: Owner | undefined;
   /** Reading the node failed, so it may still exist. */
   isNodeUnread: boolean;
@@ -79,7 +79,10 @@ export const podRules: Rules<Pod, Related> = {
   },
 };
 
-/** A program often fails or hangs because it cannot connect. A policy may or may not be the cause, so it is only mentioned. */
+/**
+ * Adds a note about the NetworkPolicies that restrict the pod, because blocked connections often make programs fail or hang. The policies
+ * are only mentioned, because they may not be the cause.
+ */
 function withPolicies({ object, policies = [] }: Known<Pod, Related>, found: Finding): Finding {
   const [ingress, egress] = [
     restrictionOf(policies, object, 'Ingress'),
@@ -206,7 +209,7 @@ function whyNotReadyYet(facts: Known<Pod>): Explanation {
   return because('readiness-gate', `${title(facts)} is waiting for a readiness gate.`, evidence, next);
 }
 
-/** Undefined while the pod's node is Ready. */
+/** Explains a problem with the pod's node. Returns undefined while the node is Ready. */
 function whyNodeIsSilent(facts: Known<Pod, Related>): Explanation | undefined {
   const { node } = facts;
   const name = facts.object.spec.nodeName;

@@ -37,7 +37,7 @@ interface Workload extends AnyObject {
 interface Related extends Rejected {
   /** The pods that are neither terminating nor finished. */
   active: readonly Pod[];
-  /** Only read for a DaemonSet that wants no pods. */
+  /** The cluster's nodes. They are only fetched for a DaemonSet whose desired number of pods is zero. */
   nodes: readonly Node[];
 }
 
@@ -158,7 +158,7 @@ function rejectionOf(workload: Workload, events: Lookup['events']) {
   return isFailure ? { message: newest.message ?? '', text: eventText(newest) } : undefined;
 }
 
-/** The name of a claim that is being deleted, and that a missing pod of a StatefulSet needs. */
+/** Returns the name of a terminating PersistentVolumeClaim that blocks the creation of one of the StatefulSet's pods. */
 async function terminatingClaim(
   { metadata, spec }: Workload,
   pods: readonly Pod[],

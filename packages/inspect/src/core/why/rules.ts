@@ -24,7 +24,7 @@ export interface Lookup {
   firstProblem(objects: readonly Subject[]): Promise<Facts | undefined>;
 }
 
-/** The facts that a kind's `explain` gets: the object exists, and `R` has what its `gather` has read. */
+/** The input of a kind's `explain` function: the facts about an existing object, plus the related data `R` that `gather` has read. */
 export type Known<T, R = unknown> = Facts<T> & { readonly object: T } & Partial<R>;
 
 export interface Rules<T = AnyObject, R = unknown> {

@@ -27,7 +27,7 @@ import { blocksScheduling } from './storage.ts';
 
 export interface Unscheduled {
   nodes: readonly Node[] | undefined;
-  /** The Deployment that is rolling the pod out, and its running pods of earlier templates. */
+  /** The Deployment that is rolling out the pod, and that Deployment's running pods from earlier templates. */
   rollout: { readonly deployment: Deployment; readonly oldPods: readonly Pod[] } | undefined;
 }
 
@@ -143,7 +143,7 @@ function candidates({ nodes = [], object }: Known<Pod, Unscheduled>): Node[] {
   return nodes.filter((node) => nodeAffinityMatches(object, node));
 }
 
-/** This remark explains the other steps. It is not an alternative to them. */
+/** A remark that adds context to the suggested steps. It is not a step itself. */
 const VOLUME_REMARK = 'Its volume can only be used on certain nodes, so one of those must accept the pod.';
 const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
   [/Insufficient/, "Lower the pod's `resources.requests`, or add a node that has enough room."],

@@ -31,7 +31,7 @@ interface Related {
   pods: readonly Pod[];
   /** The Service is examined as another object's backend, which does not need an external address. */
   isBackend: boolean;
-  /** Not checked if the Service is a backend, because then only one port and one client matter. */
+  /** The effect of NetworkPolicies. It is not computed if the Service is a backend, because then only one port and one client matter. */
   policy: Finding | undefined;
 }
 
@@ -138,7 +138,10 @@ function whyWrongPort(facts: Known<Service, Related>): Explanation | undefined {
   return because('port', answer, [`container ports: ${some(declared.map(String))}`], next);
 }
 
-/** `pod` explains the newest selected pod that is not ready, or the workload if there are no pods. */
+/**
+ * Explains why a Service has no endpoints. `pod` is the explanation for the newest selected pod that is not ready, or for the workload if
+ * there are no pods.
+ */
 function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Explanation {
   const { object: service, slices = [], pods = [] } = facts;
   const without = `${title(facts)} has no ${service.spec?.publishNotReadyAddresses === true ? 'ready pods' : 'endpoints'}`;
@@ -193,7 +196,7 @@ export interface Backend {
 }
 
 export interface Backends {
-  /** A missing Service or port. A Service without endpoints is in `awaited` instead. */
+  /** Set if the backend Service or its port does not exist. A Service without endpoints is reported in `awaited` instead. */
   brokenBackend: Explanation | undefined;
 }
 

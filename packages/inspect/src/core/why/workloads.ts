@@ -1,4 +1,4 @@
-/** Finds the workload that should provide the pods that another object lacks. */
+/** When an object such as a Service selects no pods, finds the workload that should create them. */
 import type { PodTemplateSpec } from '@kubelab/api';
 import { controllerOf } from '@kubelab/api/owners';
 import {
@@ -22,7 +22,7 @@ interface Workload extends AnyObject {
   };
 }
 
-/** The facts about a workload with such a pod template, preferably one that has a problem. */
+/** Returns the facts about a workload whose pod template matches `isWanted`, preferring a workload that has a problem. */
 export async function workloadWith(
   isWanted: (template: PodTemplateSpec) => boolean,
   look: Lookup,
@@ -42,7 +42,10 @@ export async function workloadWith(
   return (await look.firstProblem(subjects)) ?? (subjects[0] && look.about(subjects[0], subjects[0].name));
 }
 
-/** Undefined unless `facts.awaited` is from `workloadWith`. `lack` is the start of a sentence, and `problem` is the workload's problem. */
+/**
+ * Explains missing pods by their workload. `lack` is the start of the answer, and `problem` is the workload's problem. Returns undefined
+ * unless `facts.awaited` came from `workloadWith`.
+ */
 export function whyWorkloadLacksPods(
   { awaited }: Facts,
   lack: string,

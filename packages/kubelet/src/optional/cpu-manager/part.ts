@@ -25,7 +25,10 @@ interface CpuManagerDeps
   readonly workers: Pick<PodWorkers, 'containers'>;
 }
 
-/** Throws if the flags or the saved state do not fit the node. With the `none` policy, the part does nothing else. */
+/**
+ * Creates the CPU manager. Throws if the flags or the saved state are invalid for this node. With the `none` policy, it only validates
+ * them.
+ */
 export async function createPart(deps: CpuManagerDeps): Promise<OptionalPart> {
   const topology = topologyManagerIn(deps.parts);
   const options = staticPolicyOptions(deps.flags);

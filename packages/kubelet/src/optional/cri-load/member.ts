@@ -15,7 +15,7 @@ const flags = {
   },
 } as const;
 
-/** What `kubelab load` runs on a node whose runtime has no program to import an archive. */
+/** Imports an image archive into a CRI runtime. `kubelab load` runs this on nodes whose runtime has no import tool of its own. */
 export const criLoad: ComponentOptions<typeof flags> = {
   name: 'cri-load',
   summary: 'Loads a "docker save" archive from standard input into a CRI runtime, such as CRI-O.',

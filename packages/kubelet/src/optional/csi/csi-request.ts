@@ -20,7 +20,7 @@ export interface CsiRequest {
   readonly stageSecret?: SecretRef | undefined;
   readonly publishSecret?: SecretRef | undefined;
   readonly expandSecret?: SecretRef | undefined;
-  /** The pod sees a device instead of a file system. */
+  /** True if the pod gets a raw block device instead of a file system. */
   readonly isBlock?: boolean;
   /** The name of the volume in the pod. */
   readonly podVolume?: string;

@@ -80,7 +80,7 @@ const ATTACH_POLL_MS = 200;
  */
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
-  /** The mount points that this process has published, each with the call to repeat if the driver requires republishing. */
+  /** The mount points that this process has published. If the driver requires republishing, the value is the function that does it. */
   readonly #published = new Map<string, (() => Promise<void>) | undefined>();
   /** Driver and handle → the operation in progress, because staging and unstaging must not overlap. */
   readonly #busy = new Map<string, Promise<unknown>>();

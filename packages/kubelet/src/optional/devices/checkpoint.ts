@@ -1,7 +1,7 @@
 import { readState, replaceFile } from '../../files.ts';
 import { type DeviceGrant, grantCodec } from './messages.ts';
 
-/** The devices of one resource that a container has, and the options that its plugin granted with them. */
+/** The devices of one resource that are assigned to a container, and the container options that the device plugin returned for them. */
 export interface Allocation {
   readonly podUid: string;
   readonly container: string;

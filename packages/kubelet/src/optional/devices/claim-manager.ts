@@ -76,7 +76,7 @@ export class ClaimManager {
     }));
   }
 
-  /** Only covers claims that were prepared or loaded since this kubelet started. */
+  /** Returns the health of the container's devices. Only covers claims that were prepared or loaded since this kubelet started. */
   healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[] {
     return claimUsesOf(pod, container).flatMap((use) => {
       const resources = this.#devicesFor(pod, use).map(({ driver, device }) => {

@@ -65,7 +65,7 @@ export interface SandboxInfo extends Omit<ContainerInfo, 'config'> {
 
 export interface Container {
   readonly id: string;
-  /** As Docker nodes name it: `k8s_web_web-0_default_<uid>_0`. */
+  /** The container's name in the format that Docker nodes use: `k8s_web_web-0_default_<uid>_0`. */
   readonly name: string;
   readonly isSandbox: boolean;
   /** The id of the sandbox whose network this container uses. */

@@ -21,7 +21,7 @@ export function anyOf(values: readonly string[] | undefined, fits: (value: strin
   return values === undefined || values.length === 0 || values.some(fits);
 }
 
-/** Whether the labels have all of the wanted ones, each `name` or `name=value`. */
+/** Whether `labels` matches every filter in `wanted`. A filter is either `name` or `name=value`. */
 export function hasLabels(
   labels: Readonly<Record<string, string>>,
   wanted: readonly string[] | undefined = [],

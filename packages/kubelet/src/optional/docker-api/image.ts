@@ -22,7 +22,7 @@ export interface ImageConfig {
 
 export interface NodeImage {
   readonly id: string;
-  /** In full: `docker.io/library/busybox:latest`. */
+  /** The fully qualified names, such as `docker.io/library/busybox:latest`. */
   readonly names: readonly string[];
   readonly digests: readonly string[];
   readonly sizeBytes: number;

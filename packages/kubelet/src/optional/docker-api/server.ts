@@ -119,7 +119,7 @@ async function bodyOf(request: IncomingMessage): Promise<Buffer> {
   return body;
 }
 
-/** Reads the body of a request for an upgrade, which is followed by the stream on the same connection. */
+/** Reads the body of an upgrade request. The raw stream follows the body on the same connection. */
 async function bodyBefore(request: IncomingMessage, { socket, head }: Upgrade): Promise<Buffer> {
   const length = Number(request.headers['content-length'] ?? 0);
   if (length > BODY_BYTES_MAX) throw new HttpError(413, `the request has more than ${BODY_BYTES_MAX} bytes`);

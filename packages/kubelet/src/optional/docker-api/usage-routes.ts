@@ -127,7 +127,8 @@ function shownStats(container: Container, now: Sample, before: Sample | undefine
         ? {}
         : {
             usage: counted.memoryBytes,
-            // Clients read the inactive cache under this name on both cgroup versions, and subtract it from the usage.
+            // Docker clients subtract the inactive cache from the usage. Its field name depends on the cgroup version, so both names are
+            // set.
             stats: {
               inactive_file: counted.memoryBytes - counted.workingSetBytes,
               total_inactive_file: counted.memoryBytes - counted.workingSetBytes,

@@ -11,8 +11,8 @@ export interface NodeCpus {
 }
 
 /**
- * The nodes of a lab get different CPUs of the machine as long as there are enough. If a node declares more CPUs than the machine has,
- * several of them map to the same physical CPU.
+ * Maps a node's CPUs to the machine's. Different nodes get different physical CPUs as long as there are enough. If a node declares more
+ * CPUs than the machine has, several of them map to the same physical CPU.
  */
 export function nodeCpus(machine: CpuTopology, count: number, nodeName: string): NodeCpus {
   if (count > machine.length) {

@@ -33,7 +33,7 @@ interface ArchivedImage {
 }
 
 export interface ServeOptions {
-  /** The name that was asked for. If it has a digest, the archive's first image gets it. */
+  /** The requested image name. If it contains a digest, the archive's first image is also served under this name. */
   readonly name: string;
   /** A folder with room for the unpacked archive. */
   readonly scratch: string;
@@ -90,7 +90,7 @@ function manifestOf(config: Blob, layers: readonly Blob[]): string {
   });
 }
 
-/** The files are numbered, so that no name in the archive becomes a path on the node. */
+/** Unpacks the archive into numbered files, so that untrusted entry names are never used as paths on the node. */
 async function unpack(tar: Readable, folder: string) {
   const files = new Map<string, Blob>();
   const links = new Map<string, string>();

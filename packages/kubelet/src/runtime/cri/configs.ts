@@ -68,7 +68,7 @@ function namespaceMessage(namespaces: NamespaceOptions, targetId: string | undef
   };
 }
 
-/** CRI-O checks its signature policy against the second name, and requires it. */
+/** CRI-O requires `userSpecifiedImage`, because it checks that name against its signature policy. */
 function imageSpec(name: string) {
   return { image: name, userSpecifiedImage: name };
 }

@@ -234,8 +234,8 @@ describe('logs on disk', () => {
     await eventually('the first line', () => text() === 'one\n');
     await appendFile(path, line(2, 'two'));
     await eventually('the second line', () => text() === 'one\ntwo\n');
-    // The runtime keeps writing to the old file until it has opened the new one, which immediately grows longer. Another rotation may
-    // follow soon.
+    // Simulates two rotations in quick succession. The runtime still appends to the old file after it is renamed, and the new file is
+    // immediately longer than the old one.
     await rename(path, `${path}.20260101-000002`);
     await appendFile(`${path}.20260101-000002`, line(3, '3'));
     await writeFile(path, line(4, '4'.repeat(500)));

@@ -1,4 +1,4 @@
-/** The calls for which containerd has something faster or more complete than CRI. All other runtimes are only asked through CRI. */
+/** Operations that use containerd's own interfaces where those are faster or more complete than CRI. Other runtimes use only CRI. */
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { PodPorts } from '../docker/port-forward.ts';
 import { type Runtime, RuntimeError } from '../types.ts';

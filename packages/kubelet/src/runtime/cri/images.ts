@@ -51,7 +51,10 @@ function commonCalls(client: CriClient) {
   } satisfies Partial<CriImages>;
 }
 
-/** The images of a runtime that only has CRI. It pulls the images of an archive from a temporary registry, under an alias. */
+/**
+ * Image operations for a runtime that only supports CRI. To load an archive, the runtime pulls its images from a temporary registry, under
+ * alias names.
+ */
 export function pulledImages(client: CriClient, scratch: string, clock: Clock): CriImages {
   const common = commonCalls(client);
   const images: CriImages = {
@@ -63,11 +66,12 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
       return found === null ? undefined : imageInfo(found);
     },
     async pullImage(name, auth) {
-      // A pod in the node's network could otherwise serve an image that replaces another pod's.
+      // Reject alias names. Otherwise a host-network pod could listen on the alias registry's port and replace another pod's image.
       if (name.startsWith(ALIAS_PREFIX))
         throw new RuntimeError('refused', `${ALIAS_PREFIX} is reserved for loaded images`);
       await common.pullImage(name, auth);
-      // A loaded image would hide the one that was just pulled. A runtime may refuse to remove it while a container uses it.
+      // Remove any image of this name that was loaded from an archive, because it would take precedence over the pulled one. Errors are
+      // ignored, because the runtime may not remove an image that is in use.
       if ((await findImage(client, aliasOf(name))) !== null)
         await common.removeImage(aliasOf(name)).catch(() => undefined);
     },
@@ -78,7 +82,7 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
       await serveArchive(tar, { name, scratch, clock }, (alias) => common.pullImage(alias, undefined));
     },
     exportImage: () => Promise.reject(new RuntimeError('refused', 'CRI cannot export the files of an image')),
-    // A runtime that kubelab has not configured pulls a pause image of its own, and may reject this one.
+    // Errors are ignored: a runtime that kubelab has not configured may reject kubelab's pause image, but pulls its own.
     ensurePauseImage: () => ensurePause().catch(() => undefined),
   };
   const ensurePause = onceWithRetry(() => loadPauseImage(images));

@@ -200,7 +200,7 @@ async function readPart(
   }
 }
 
-/** Moves the offsets to where the last `count` lines begin. Returns where the last line of each part ends. */
+/** Sets each file's offset so that only the last `count` lines of the log are read. Returns the end of each file's last line. */
 async function skipToTail(parts: readonly LogPart[], count: number, format: LogFormat): Promise<number[]> {
   const ends: number[] = [];
   let left = count;
@@ -227,7 +227,7 @@ async function* linesFromEnd(
   file: FileHandle,
 ): AsyncGenerator<{ readonly line: Buffer; readonly offset: number }> {
   let start = (await file.stat()).size;
-  /** The data read from `start` on that has not been returned as lines yet. */
+  /** The bytes from offset `start` onward that were read but not yet returned as lines. */
   let rest: Buffer = Buffer.alloc(0);
   let isComplete = false;
   while (start > 0) {

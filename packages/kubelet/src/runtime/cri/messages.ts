@@ -1,4 +1,7 @@
-/** The parts of CRI's messages that are used here. 64-bit integers are numbers if that is exact; missing messages are null. */
+/**
+ * The CRI message fields that the kubelet uses. A 64-bit integer is decoded as a number unless that would lose precision, and an absent
+ * nested message is null.
+ */
 export type Int64 = number | bigint;
 
 export interface PodSandboxMetadata {
@@ -58,7 +61,7 @@ export interface Image {
   readonly pinned: boolean;
 }
 
-/** The name in containerd's version. */
+/** The runtime name that containerd reports in its Version response. */
 export const CONTAINERD = 'containerd';
 export const SANDBOX_READY = 0;
 export const CONTAINER_STATE = { created: 0, running: 1, exited: 2 } as const;

@@ -1,4 +1,4 @@
-/** The runtime serves the streams of exec, attach and port-forward at its own URL over SPDY, which can signal the end of the input. */
+/** Connects to the runtime's streaming server for exec, attach and port-forward. It uses SPDY, which can signal the end of stdin. */
 import type { Socket } from 'node:net';
 import { Duplex, type Readable, type Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
@@ -52,7 +52,10 @@ export async function pipeSession(url: string, io: StreamIo, tty: boolean): Prom
   return exitCodeOf(status);
 }
 
-/** One connection to a port of the pod. The runtime reports a failure to connect after the end of the data, so the end waits for it. */
+/**
+ * Opens a connection to a port of the pod. The runtime only reports a connection error after the data stream has ended, so the returned
+ * stream does not end until the error stream has been read.
+ */
 export async function forwardPort(url: string, port: number): Promise<Duplex> {
   const { socket, head } = await upgrade(url, PORT_FORWARD_PROTOCOL);
   const connection = new SpdyConnection(socket, { role: 'client', head });

@@ -6,7 +6,7 @@ export const UNIFIED = '';
 
 interface Mount {
   readonly controllers: readonly string[];
-  /** The cgroup that is at the top of the folder. In a container without a cgroup namespace, this is the container's. */
+  /** The cgroup that is mounted at `folder`. In a container without a cgroup namespace, this is the container's own cgroup. */
   readonly top: string;
   readonly folder: string;
 }

@@ -54,7 +54,7 @@ export function containerOptions(
   sandboxId: string,
   config: ContainerConfig,
   node: string,
-  /** The text of the container's seccomp profile, if it has its own, whether the engine uses SELinux labels, and the limits of logs. */
+  /** Additional settings: the content of a custom seccomp profile, whether the engine uses SELinux labels, and log limits. */
   settings: EngineSettings = {},
 ): ContainerCreateOptions {
   const { pod, security } = config;

@@ -49,7 +49,7 @@ export interface DockerRuntimeOptions {
   /** Marks this node's containers on an engine that others may use too. */
   readonly nodeName: string;
   readonly clock: Clock;
-  /** The families of the cluster's pods, the primary one first. */
+  /** The IP families of the cluster's pod network, with the primary family first. */
   readonly families?: (() => readonly IpFamily[]) | undefined;
   readonly logLimits?: Partial<LogLimits>;
 }
@@ -248,8 +248,8 @@ async function listPods(
 }
 
 /**
- * All containers of a pod share the hosts file of the first one. If the engine's files are not accessible here, the engine's own version is
- * used.
+ * Overwrites the sandbox's hosts file, which all containers of the pod share. If the kubelet cannot access the file, the pod keeps the
+ * content that Docker generated.
  */
 async function writeHosts(path: string, input: HostsInput): Promise<void> {
   if (path !== '') await writeFile(path, hostsFile(input), { flag: 'r+' }).catch(() => undefined);

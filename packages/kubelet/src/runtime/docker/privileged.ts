@@ -17,7 +17,7 @@ export function unknownCapabilities(engineVersion: string): readonly string[] {
   return Number.parseInt(engineVersion, 10) < LIMITING_VERSION ? NEWER_CAPABILITIES : [];
 }
 
-/** `status` is the text of `/proc/self/status`. Undefined if no capability is missing. */
+/** Returns the capability bounding set from `status`, the content of `/proc/self/status`, or undefined if the set is complete. */
 export function limitedCapabilities(status: string, lastNumber: number): readonly string[] | undefined {
   const known = CAPABILITIES.slice(0, lastNumber + 1);
   const own = (boundingSet(status) ?? []).filter((name) => known.includes(name));

@@ -125,7 +125,7 @@ async function logsOfEngine(
   await copy(source, sink, signal);
 }
 
-/** dockerode reads a whole log into memory unless it is followed, so this makes the same request as a stream. */
+/** Requests the log as a stream. Without `follow`, dockerode's own method would read the whole log into memory. */
 function logStream(container: ReturnType<Engine['getContainer']>, query: object): Promise<Readable> {
   const { modem } = container as {
     modem: { dial(options: object, done: (err: unknown, data: unknown) => void): void };

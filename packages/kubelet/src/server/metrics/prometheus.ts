@@ -218,7 +218,7 @@ function labelsOf({ metadata }: PodFigures['pod'], { name, id, image }: Containe
   };
 }
 
-/** Returns a function that makes a gauge with a sample for each container for which `read` has a value. */
+/** Returns a factory for gauges with one sample per container. A container is skipped if `read` returns undefined for it. */
 export function containerGauges(pods: readonly PodFigures[], moreLabels = {}) {
   return (name: string, help: string, read: (one: ContainerFigures) => number | undefined): MetricFamily => {
     const samples = pods.flatMap(({ pod, containers }) =>

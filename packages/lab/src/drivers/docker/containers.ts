@@ -45,7 +45,7 @@ export interface ContainerContext {
   readonly folder: string;
   /** The folder on the machine with a member's certificates and kubeconfigs. */
   config(member: string): string;
-  /** On the machine: a node's `/etc/kubernetes`, with the manifests of its static pods. */
+  /** The host folder that a node mounts as `/etc/kubernetes`, which contains its static pod manifests. */
   manifests(node: string): string;
   readonly images: string;
   readonly socket: string;
@@ -62,7 +62,10 @@ export function joinsKindNetwork({ isOnKindNetwork }: LabPlan, { kind }: MemberP
   return isOnKindNetwork === true && (kind === 'node' || kind === 'apiserver');
 }
 
-/** Whether the member has to tell the lab's network from others. sshd must not listen on a network that the user connects its node to. */
+/**
+ * Whether the member needs the lab's subnet to distinguish it from its other networks. For example, sshd must not listen on another network
+ * that the user connects the node to.
+ */
 export function needsSubnet(plan: LabPlan, member: MemberPlan): boolean {
   return joinsKindNetwork(plan, member) || (member.kind === 'node' && describeLab(plan).hasSystemd);
 }
@@ -224,8 +227,8 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
 }
 
 /**
- * The volume with a member's data. An engine's data has to be on a volume, because overlay mounts cannot be stacked on the container's own
- * overlay and the engine would copy every layer.
+ * The arguments that mount a member's data volume. A node's engine needs a volume, because overlayfs cannot be stacked on the container's
+ * own overlay. Without overlayfs, the engine would copy every image layer.
  */
 function dataVolume(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
   return volumeMount(dataVolumeName(plan, member), CONTAINER_PATHS.data, context.labels);

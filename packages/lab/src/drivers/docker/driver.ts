@@ -130,7 +130,7 @@ export class DockerDriver implements Driver {
   async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (!isHosted(member)) return operateMember(lab.plan, member, 'stop');
     await moveManifestAway(lab, member);
-    // Waits for the kubelet to notice, and for the pod's grace period.
+    // Wait for the kubelet to notice that the manifest is gone, and for the pod's grace period to pass.
     for (let tries = 0; tries < 50 && (await isPodRunning(lab.plan, member)); tries++) await delay(300);
   }
 
@@ -307,7 +307,7 @@ export class DockerDriver implements Driver {
   }
 
   async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {
-    // The address is looked up by name, because the node also has the address of its pods' bridge.
+    // The script finds the node's IP by resolving its host name, because the node has a second address on the pod bridge.
     const family = plan.ipFamily === 'ipv6' ? 6 : 4;
     const script = `const {Resolver,lookup}=require('dns').promises;const r=new Resolver({timeout:500,tries:1});
       lookup('${node.name}',4).then((own)=>{r.setServers([own.address]);return r.resolve${family}('${name}')})
@@ -370,7 +370,7 @@ async function startMember(
   const { hash, words } = containerSpec(plan, member, context);
   const aside = join(folder.data(member.name), 'etcd-folders');
   if (container !== undefined) {
-    // A container with an old image or other arguments is replaced. So is one that does not start, because its network may have been
+    // Replace the container if its image or arguments have changed. Also replace it if it fails to start, which happens if its network was
     // removed.
     const isCurrent = container.spec === hash && !existsSync(aside);
     if (isCurrent && (await tryDocker('start', container.id)) !== undefined) return;

@@ -5,7 +5,7 @@ import { USUAL_SOCKET } from './core/engine.ts';
 import { isOtherImage } from '../../images/reference.ts';
 
 const INSPECT_TIMEOUT_MS = 5_000;
-/** Engines with graph drivers write all of a big image to their disk before they send the first byte. */
+/** The timeout is long, because an engine with a graph driver writes the whole image to disk before it sends the first byte. */
 const SAVE_TIMEOUT_MS = 15 * 60_000;
 
 /** Reads images from the host's engine. Every function returns undefined when there is no engine or it does not have the image. */

@@ -19,7 +19,7 @@ A /opt/my backup/etcd
 A /opt/my backup/etcd/member`;
 const COPIED = 'new:/opt old:/opt/my backup\nnew:/var/lib old:/var/lib/etcd-restored\n';
 
-/** A fake engine whose containers are named after their state. An archive contains the path that it was made from. */
+/** A fake `docker` command. It reports a container's name as its state, and `docker cp` prints the source path instead of an archive. */
 async function engine(t: TestContext) {
   const docker = `case "$1 $2" in
     inspect*) echo "$4" ;;

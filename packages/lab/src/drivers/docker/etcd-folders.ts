@@ -1,6 +1,7 @@
 /**
- * Keeps the folders that a user has restored etcd into when a node's container is replaced. They are on no volume, and etcd would start
- * empty without them. In between, each is an archive in the folder `aside` on this machine, where it is never unpacked.
+ * Preserves etcd data folders that a user has restored from a snapshot, when a node's container is replaced. They are not on a volume, so
+ * etcd would otherwise start empty. During the replacement they are stored as archives in the host folder `aside`, and are never unpacked
+ * there.
  */
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -10,12 +11,12 @@ import { docker } from './engine.ts';
 
 /** Copies the folders out of a stopped container. Throws if that fails, and the container must then be kept. */
 export async function setEtcdFoldersAside(container: string, aside: string): Promise<void> {
-  // A container that has never run is left from a failed replacement, whose archives are still there.
+  // If the container has never run, an earlier replacement failed. The archives from that attempt still exist and must be kept.
   if ((await docker('inspect', '--format', '{{.State.Status}}', container)).trim() === 'created') return;
-  // The engine compares all files with the image's, which on a busy machine takes longer than `docker` waits.
+  // This calls `run` directly, because on a busy machine `docker diff` can exceed the timeout of the `docker()` helper.
   const added: string[] = (await run(['docker', 'diff', container])).match(/(?<=^A ).+/gm) ?? [];
   const members = added.filter((path) => path.endsWith('/member'));
-  // The outermost new folder is copied, because its parent also exists in the next container.
+  // Copy the topmost folder that is not in the image, so that its parent folder is sure to exist in the new container.
   const folders = added.filter(
     (path) => members.some((member) => isWithin(member, path)) && !added.includes(posix.dirname(path)),
   );

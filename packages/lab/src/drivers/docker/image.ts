@@ -12,7 +12,7 @@ const ROOT = resolve(import.meta.dirname, '../../../../..');
 const REPOSITORY = 'kubelab';
 /** The image on which the members' image is built. Both Dockerfiles name it too. */
 export const PUBLIC_BASE = 'node:24-trixie-slim';
-/** A checkout has a lock file, an installed package has bundles. */
+/** Only a source checkout has a lock file. An installed package has bundles instead. */
 const IS_CHECKOUT = existsSync(join(ROOT, 'package-lock.json'));
 /** The sources of the image. Any change to them results in a new tag. */
 const SOURCES = ['packages', 'proto', 'images', 'package.json', IS_CHECKOUT ? 'package-lock.json' : 'dist'];

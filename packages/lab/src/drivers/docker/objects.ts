@@ -92,7 +92,7 @@ export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void
   );
 }
 
-/** The image of the lab's containers, if there are any. Using it avoids building a new image after kubelab was updated. */
+/** Returns the image that the lab's existing containers use, if any. Reusing it avoids an image build after kubelab was updated. */
 export async function imageInUse(plan: LabPlan): Promise<string | undefined> {
   return (await tryDocker('inspect', '--format', '{{.Image}}', `${machineName(plan)}-images-1`))?.trim();
 }

@@ -7,7 +7,7 @@ import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from './contai
 import { docker, tryDocker } from './engine.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
-/** The prefix that runs a command with a container's volumes. The container need not be running. */
+/** Returns a command prefix that gives a command access to the container's volumes, even if the container is stopped. */
 async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
   if (isRunning) return ['docker', 'exec', '--interactive', container];
   const image = (await docker('inspect', '--type', 'container', '--format', '{{.Image}}', container)).trim();
@@ -47,13 +47,13 @@ export async function holdContainers(
   };
 }
 
-/** Replaces the data of a stopped etcd container with the entry `member` of this folder. */
+/** Replaces the data of a stopped etcd container with the `member` subfolder of `folder`. */
 export async function copyIntoVolume(container: string, name: string, folder: string): Promise<void> {
   const via = await viaContainer(container, false);
   const script = ['sh', '-c', 'find "$0" -mindepth 1 -delete && tar -C "$0" -xof -', CONTAINER_PATHS.data];
   const pipe = spawn('sh', ['-c', 'tar -C "$0" -cf - member | "$@"', folder, ...via, ...script], {
     stdio: ['ignore', 'ignore', 'pipe'],
-    // On macOS, tar would add a file with the attributes of each file.
+    // Stops tar on macOS from adding an AppleDouble (`._*`) file for each file's attributes.
     env: { ...process.env, COPYFILE_DISABLE: '1' },
   });
   const [messages, [code]] = await Promise.all([text(pipe.stderr), once(pipe, 'close')]);

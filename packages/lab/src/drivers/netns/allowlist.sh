@@ -1,7 +1,7 @@
 #!/bin/sh
-# Part of own-files.sh for the nodes of a lab for lessons, which see only the machine's programs. It builds the lower layers of the node's
-# root and /etc in the folders "base" and "base-etc", and replaces $file_systems with the allowed paths that are to be mounted on them.
-# $KUBELAB_ALLOWED has further paths, one per line: Node and kubelab's own code.
+# Part of own-files.sh. In a lab for lessons, it hides everything on the host from the node except programs. It builds the overlay lower
+# layers for the node's / and /etc in the folders "base" and "base-etc", and sets $file_systems to the allowed paths to mount on top.
+# $KUBELAB_ALLOWED lists more allowed paths, one per line: Node.js and kubelab's own code.
 
 program_folders='/bin /sbin /lib /lib32 /lib64 /libx32 /nix/store
   /usr/bin /usr/sbin /usr/lib /usr/lib32 /usr/lib64 /usr/libx32 /usr/libexec /usr/share /usr/include

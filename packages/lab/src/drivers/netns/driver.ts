@@ -216,7 +216,10 @@ async function requireOwnUplink(plan: LabPlan): Promise<void> {
   );
 }
 
-/** Whether the namespaces with this name belong to another lab, in which case their bridge is not connected to this lab's interface. */
+/**
+ * Whether another lab of the same name owns the network namespaces. That is the case if their bridge is not connected to this lab's host
+ * interface.
+ */
 async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
   if (plan.joined !== undefined) return false;
   const names = networkNames(plan);

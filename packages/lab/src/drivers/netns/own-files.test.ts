@@ -54,7 +54,7 @@ suite('the files of a node in namespaces', { skip }, () => {
 });
 
 suite('the files of a node in a lab for lessons', { skip }, () => {
-  /** The markers are on file systems that exist only in the test's mount namespace. */
+  /** Creates marker files on temporary mounts in the test's own mount namespace, so that the real host is not changed. */
   const MARKERS = `
     mkdir code code/inner && mount -t tmpfs tmpfs given && mkdir given/upper given/work
     mount -t overlay -o lowerdir=/etc,upperdir=given/upper,workdir=given/work overlay /etc

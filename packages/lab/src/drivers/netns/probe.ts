@@ -124,7 +124,7 @@ function readGaps(output: string): Gap[] {
   );
 }
 
-/** A script prints its own error message after the message of the tool that failed. */
+/** Returns the last two lines of stderr, which are usually the error of the tool that failed and the script's own message. */
 function lastLines({ stderr, message, isTimeout }: CommandError): string {
   if (isTimeout) return `timed out after ${TRIAL_MS / 1000} seconds`;
   const lines = stderr.split('\n').filter((line) => /^(?!warning:)\S/.test(line));

@@ -36,7 +36,7 @@ export interface Comparison {
   readonly live: Objects;
   /** The lab's own nodes. */
   readonly nodes: ReadonlySet<string>;
-  /** The keys of pods that start again even if they are unchanged. */
+  /** The keys of pods that have to be restarted even if they are unchanged. */
   readonly restart: ReadonlySet<string>;
   /** The keys of pods that this reset has created. Their status may have changed since. */
   readonly created: ReadonlySet<string>;
@@ -115,7 +115,8 @@ export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<stri
 }
 
 /**
- * The API sets a deletion timestamp on an object with finalizers before removing it. Operators only stop working on it when they see that.
+ * Returns the write that sets a deletion timestamp on an object with finalizers, as the API would before removing it. Operators only stop
+ * reconciling the object when they see that timestamp.
  */
 export function deletionMark(key: string, stored: Stored, deletionTimestamp: string): Change[] {
   const object = objectOf(stored);
@@ -224,7 +225,7 @@ const DEAD_NODE_TAINTS = new Set([
   'kubelab.dev/stopping',
 ]);
 
-/** All of the lab's nodes run after a reset, so the taints of a dead node are not restored. */
+/** Removes the taints that mark a node as dead, because all of the lab's nodes are running after a reset. */
 function withoutDeadNodeTaints(node: Node, nodes: ReadonlySet<string>): Node {
   const taints = node.spec?.taints?.filter(({ key }) => !DEAD_NODE_TAINTS.has(key));
   if (!nodes.has(node.metadata.name) || taints?.length === node.spec?.taints?.length) return node;

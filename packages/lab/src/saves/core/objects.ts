@@ -51,7 +51,7 @@ function parse(value: string): KubeObject | undefined {
   return typeof object?.metadata?.name === 'string' ? object : undefined;
 }
 
-/** Also undefined for a value that another program has written without a spec. */
+/** Parses a stored Pod. Returns undefined if the value is unreadable, or if another program wrote it without `spec.containers`. */
 export function podOf(stored: Stored | undefined): Pod | undefined {
   const pod = objectOf<Pod>(stored);
   return Array.isArray(pod?.spec?.containers) ? pod : undefined;
@@ -67,7 +67,7 @@ export function under(prefix: string, objects: Objects): [string, Stored][] {
   return [...objects].filter(([key]) => key.startsWith(prefix));
 }
 
-/** The objects that belong in a save. Throws if a reset could not read their pods and nodes. */
+/** Selects the objects to save. Throws if a Pod or Node is encrypted or stored as protobuf, because a reset has to parse them. */
 export function toSave(all: Objects): Objects {
   const objects = new Map([...all].filter(([key, stored]) => !isLeftAlone(key, stored)));
   const [key] = [...under(NODES, objects), ...under(PODS, objects)].find(([, one]) => !objectOf(one)) ?? [];

@@ -29,7 +29,10 @@ export interface EchoServer {
   readonly events: string[];
 }
 
-/** Services with etcd's definitions but simple behaviour, so that each kind of call has one that is easy to observe. */
+/**
+ * Creates a test server that implements etcd's service definitions with trivial handlers, so that each kind of gRPC call is easy to
+ * observe.
+ */
 export function echoServer(options: ServerOptions = {}): EchoServer {
   const server = new GrpcServer(options);
   const events: string[] = [];

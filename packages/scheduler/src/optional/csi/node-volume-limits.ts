@@ -26,7 +26,7 @@ export const nodeVolumeLimits: FilterPlugin = {
   },
 };
 
-/** Volume → driver. Claims without a volume yet are counted for the driver of their class. */
+/** Returns the driver of each of the pod's volumes. For an unbound claim, it uses the provisioner of the claim's StorageClass. */
 function volumesOf(pod: AnyPod, objects: ClusterObjects): Map<string, string> {
   const volumes = new Map<string, string>();
   const { namespace = '' } = pod.metadata;

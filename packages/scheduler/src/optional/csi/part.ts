@@ -14,7 +14,7 @@ export const csi: OptionalPart = {
     const nodes = informers.of(CSINode);
     const drivers = informers.of(CSIDriver);
     const capacities = informers.of(CSIStorageCapacity);
-    // A driver reports its limits and its free space only after it has started.
+    // Retry waiting pods when these objects change, because a driver only reports its limits and free space after it has started.
     for (const informer of [nodes, drivers, capacities])
       informer.addHandler(anyChange(() => happened('Volume')));
     return {

@@ -36,7 +36,7 @@ import { ClaimWriter, isExtendedClaimOf, isReservedFor } from './claim-writer.ts
 import { extendedResourcesOf, type NodePlan, PodPlan } from './pod-plan.ts';
 
 const PODS_PER_CLAIM_MAX = 256;
-/** Plans expire, because a device can also become unusable through a binding timeout. */
+/** How long a cached plan is valid. Plans must expire because a binding timeout can make a device unusable without any object changing. */
 const PLAN_LIFE_MS = 1_000;
 const READINESS_POLL_MS = 5_000;
 
@@ -107,7 +107,10 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     return this.#plan.plan;
   }
 
-  /** A device plugin on the node has precedence. */
+  /**
+   * Whether a DRA driver provides this extended resource. On a node where a device plugin also provides it, the device plugin takes
+   * precedence.
+   */
   provides(resource: string): boolean {
     return this.#classFor(resource) !== undefined;
   }
@@ -313,7 +316,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       ),
     );
     if (idle === undefined) return 'still not schedulable';
-    // The update of the claim wakes the pod. If the update fails, the next attempt repeats it.
+    // The resulting claim update requeues the pod. If the deallocation fails, the next scheduling attempt retries it.
     void this.#writer.deallocate(idle).catch(() => undefined);
     return 'deallocation of ResourceClaim completed';
   }

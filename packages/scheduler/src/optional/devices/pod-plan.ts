@@ -22,7 +22,7 @@ export interface PlanInput {
   readonly pod: AnyPod;
   /** The claims that the pod names. */
   readonly claims: readonly AnyClaim[];
-  /** The extended resources of the pod that drivers provide. */
+  /** The pod's extended resources that are provided by DRA drivers, each with its DeviceClass. */
   readonly resources: ReadonlyMap<string, AnyDeviceClass>;
   readonly nowMs: number;
   readonly worldOf: (node: AnyNode) => DeviceWorld;

@@ -1,5 +1,5 @@
 /**
- * Converts between autoscalers of `autoscaling/v2` and `autoscaling/v1`, which only knows one metric, the CPU's utilization. All other
+ * Converts HorizontalPodAutoscalers between `autoscaling/v2` and `autoscaling/v1`. The only metric in v1 is CPU utilization. All other
  * fields are stored in annotations, so that a client of the old version can read and write the object without losing them.
  */
 import { attempt } from '@kubelab/component-base';
@@ -113,7 +113,7 @@ function listIn(text: string | undefined): object[] {
   return Array.isArray(value) ? value.filter((item) => typeof item === 'object' && item !== null) : [];
 }
 
-/** A metric in the format of the annotations, where the target's parts are separate fields. */
+/** A metric as it is stored in the `autoscaling/v1` annotations, where the target values are not nested in a MetricTarget. */
 interface OldMetric {
   type: string;
   resource?: OldResource | undefined;

@@ -83,7 +83,7 @@ const METRIC_TYPES = Object.values(SOURCES).toSorted();
 
 const SOURCE_FIELDS = Object.keys(SOURCES) as (keyof typeof SOURCES)[];
 
-/** The field that belongs to the metric's type. */
+/** Returns the name of the MetricSpec field for the metric's type, such as `resource` for `Resource`. */
 export const sourceFieldOf = ({ type }: MetricSpec) => SOURCE_FIELDS.find((field) => SOURCES[field] === type);
 
 function* validateMetric(metric: MetricSpec, path: string): Errors {

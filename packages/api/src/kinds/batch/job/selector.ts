@@ -30,7 +30,7 @@ export function generateJobSelector(job: Job): void {
     'batch.kubernetes.io/controller-uid': job.metadata.uid,
     ...job.spec.selector.matchLabels,
   };
-  // Labels default to those of the template. This is done here too, because defaulting has run before the template got its labels.
+  // The Job's labels default to the template's labels. Repeat that default here, because the generated labels were added after defaulting.
   if (sharesLabels || Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = { ...template.metadata.labels };
 }

@@ -65,7 +65,7 @@ function defaultNamespace(namespace: Namespace): void {
 const FINALIZER = 'kubernetes';
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 
-/** A namespace gets a finalizer, because its content has to be deleted first, and a label with its name, for selectors. */
+/** Adds the finalizer that blocks deletion until the namespace is empty, and a label that lets selectors match the namespace by name. */
 function prepareNamespace(namespace: Namespace): void {
   namespace.spec ??= {};
   const finalizers = namespace.spec.finalizers ?? [];

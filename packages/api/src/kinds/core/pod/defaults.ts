@@ -18,8 +18,8 @@ export function defaultPod(pod: Pod): void {
 }
 
 /**
- * Older kubelab versions defaulted fewer pod-level requests. This keeps the stored requests in an update, because adding the newer defaults
- * would be rejected as a change to the spec.
+ * Keeps the stored pod-level requests if an update differs from them only by defaults. Older kubelab versions set fewer defaults, and
+ * adding the missing ones would be rejected as a change to the spec.
  */
 export function keepStoredPodLevelRequests({ spec }: Pod, old: Pod): void {
   const { resources } = old.spec;

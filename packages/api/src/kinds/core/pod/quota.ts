@@ -16,7 +16,7 @@ type SeenSpec = DeepReadonly<PodSpec>;
 type Side = 'requests' | 'limits';
 
 const NATIVE = ['cpu', 'memory', 'ephemeral-storage'] as const;
-/** If a quota has one of these, every container must specify the amount. */
+/** If a quota limits one of these resources, every container must specify a value for that resource. */
 const REQUIRED_RESOURCES = new Set([
   'cpu',
   'memory',

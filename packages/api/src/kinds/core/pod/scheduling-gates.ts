@@ -1,6 +1,6 @@
 /**
  * A pod with scheduling gates has no node yet, so its placement can still be restricted further by node selector and node affinity. Its pod
- * affinity cannot be changed, because it may contain values from label keys.
+ * affinity cannot be changed, because `matchLabelKeys` may have merged label values into it.
  */
 import { invalid } from '../../../field-errors.ts';
 import type { NodeAffinity, NodeSelectorTerm, PodSpec } from '../../../generated/types.ts';
@@ -38,7 +38,10 @@ function* validateNodeAffinityUpdate(now: NodeAffinity | undefined, old: NodeAff
   }
 }
 
-/** A term without conditions matches no node, so any condition would allow more nodes. */
+/**
+ * Whether `term` only adds requirements to `old`. An empty term must stay empty: it matches no node, so adding a requirement would allow
+ * more nodes.
+ */
 function isNarrowed(term: NodeSelectorTerm, old: NodeSelectorTerm): boolean {
   const wasEmpty = (old.matchExpressions ?? []).length + (old.matchFields ?? []).length === 0;
   if (wasEmpty) return (term.matchExpressions ?? []).length + (term.matchFields ?? []).length === 0;

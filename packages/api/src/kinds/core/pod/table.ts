@@ -1,6 +1,6 @@
 /**
- * Pods. The Status column has the phase, or a more precise reason: a failed init container, a waiting or terminated container, or the
- * deletion.
+ * The table printer for pods. The Status column shows the phase, or a more specific reason: a failed init container, a waiting or
+ * terminated container, or `Terminating`.
  */
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '../../../generated/types.ts';
 import { isConditionTrue } from '../../../helpers/conditions.ts';

@@ -22,7 +22,7 @@ export const secretRules: KindRules<Secret> = {
   ]),
 };
 
-/** `stringData` can only be written, and becomes part of `data`. */
+/** Sets a Secret's defaults, and merges the write-only field `stringData` into `data`. */
 function defaultSecret(secret: Secret): void {
   secret.type ||= 'Opaque';
   for (const [key, text] of Object.entries(secret.stringData ?? {})) {

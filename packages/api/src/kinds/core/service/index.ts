@@ -41,7 +41,7 @@ export const serviceRules: KindRules<Service> = {
   printer: servicePrinter,
 };
 
-/** Cluster IPs, IP families and node ports are not defaults, because the allocator assigns them. */
+/** Sets a Service's defaults. Cluster IPs, IP families and node ports are not set here, because the allocator assigns them. */
 function defaultService(service: Service): void {
   service.spec ??= {};
   const { spec } = service;

@@ -48,7 +48,7 @@ function* validatePort(port: ServicePort, isNameNeeded: boolean, names: Set<stri
   if (port.appProtocol !== undefined) yield* qualifiedName(`${path}.appProtocol`, port.appProtocol);
 }
 
-/** Ports are identified by name, so a port with a new name gets a new node port. */
+/** Keeps the allocated node ports when an update omits them. Ports are matched by name, so a renamed port gets a new node port. */
 export function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
   const used = new Set((spec.ports ?? []).map((port) => `${port.protocol}/${port.nodePort ?? 0}`));
   for (const port of spec.ports ?? []) {

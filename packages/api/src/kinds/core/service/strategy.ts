@@ -17,7 +17,9 @@ export function prepareServiceUpdate(service: Service, old: Service): void {
   if (service.spec.type !== 'LoadBalancer') service.status = { ...service.status, loadBalancer: {} };
 }
 
-/** `clusterIP` equals `clusterIPs[0]`, so a change of one of them applies to both. */
+/**
+ * If an update changes or clears only `clusterIP`, makes the same change to `clusterIPs`, because `clusterIP` must equal `clusterIPs[0]`.
+ */
 function normalizeClusterIPs(spec: ServiceSpec, old: ServiceSpec): void {
   const isCleared = old.clusterIP && !spec.clusterIP;
   const isChanged = spec.clusterIP !== old.clusterIP;

@@ -20,7 +20,7 @@ export const resourceClaimQuota: QuotaRules<ResourceClaim> = {
   concerns: (name) => name.endsWith(DEVICES_MARK) || (name.startsWith('requests.') && name.includes('/')),
 };
 
-/** Devices count for their class, and also for the extended resources that the class provides. */
+/** Returns a claim's quota usage. Each device counts against its DeviceClass and against the extended resources that the class provides. */
 function claimUsage(claim: Claim, nowMs: number, related?: RelatedObjects): MutableResourceList {
   const classes = related?.deviceClasses() ?? [];
   const byClass: MutableResourceList = {};

@@ -47,7 +47,10 @@ export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors
   yield* validateAppArmor(context.appArmorProfile, `${path}.appArmorProfile`);
 }
 
-/** Returns the pod field that makes this sysctl's kernel namespace shared with the host. Setting the sysctl would then affect the host. */
+/**
+ * Returns `hostNetwork` or `hostIPC` if the pod shares this sysctl's kernel namespace with the host. Setting the sysctl would then affect
+ * the host.
+ */
 function sharedWithHost(sysctl: string, spec: PodSpec): 'hostNetwork' | 'hostIPC' | undefined {
   const name = (sysctl ?? '').replaceAll('/', '.');
   if (spec.hostNetwork === true && name.startsWith('net.')) return 'hostNetwork';

@@ -1,4 +1,4 @@
-/** Warnings about conflicting paths in a volume: one file overwrites another, or is at a path that another needs as a directory. */
+/** Warns about conflicting paths in a volume: two files have the same path, or one file's path is a parent directory of another's. */
 import type { Volume, VolumeProjection } from '../../../generated/types.ts';
 
 interface PlacedFile {

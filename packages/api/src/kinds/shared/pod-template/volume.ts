@@ -64,8 +64,8 @@ const SOURCES: SourceRules<Volume> = {
 const SOURCE_NAMES = Object.keys(SOURCES);
 
 /**
- * Returns the volumes that are valid, because containers can only mount these. `podName` is undefined in templates; the claims of ephemeral
- * volumes are named after the pod.
+ * Validates a pod's volumes and returns the valid ones, which are the only ones that containers may mount. `podName` is used to derive the
+ * claim names of ephemeral volumes, and is undefined for templates.
  */
 export function* validateVolumes(
   volumes: readonly Volume[],

@@ -4,7 +4,7 @@ const ALLOWED = new Set(
   'configMap csi downwardAPI emptyDir ephemeral image persistentVolumeClaim projected secret'.split(' '),
 );
 
-/** Storage must be requested by claims, not by naming servers or disks in the pod. */
+/** A pod must request storage through PersistentVolumeClaims, instead of referring to storage servers or disks directly. */
 export const restrictedVolumes: Check = {
   id: 'restrictedVolumes',
   level: 'restricted',

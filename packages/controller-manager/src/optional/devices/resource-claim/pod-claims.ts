@@ -15,7 +15,7 @@ import { ifThere } from '../../../shared/writes.ts';
 import type { CachedClaim } from './unused-claims.ts';
 
 const CLAIM_NAME = 'resource.kubernetes.io/pod-claim-name';
-/** The API server adds five characters to a generated name, and 63 are allowed. */
+/** The maximum length of a `generateName` prefix. The API server appends five characters, and the name may have at most 63. */
 const LONGEST_BASE = 57;
 /** The maximum number of pods that can share one claim. */
 const MOST_CONSUMERS = 256;

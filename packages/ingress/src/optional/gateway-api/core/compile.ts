@@ -70,7 +70,7 @@ export interface GatewayPlan {
   readonly policyStatus: ReadonlyMap<string, readonly PolicyAncestorStatus[]>;
 }
 
-/** A route of any kind with its destination. */
+/** A route of any kind, with a function that compiles it. */
 interface AnyRoute {
   readonly kind: RouteKind;
   readonly route: DeepReadonly<
@@ -288,7 +288,10 @@ function streamOf(
 
 const PATH_RANK = { exact: 2, regex: 1, prefix: 0 } as const;
 
-/** Upstream's precedence: exact paths, longer paths, a method, more headers, more query parameters. */
+/**
+ * Orders routes by Gateway API precedence: exact paths first, then longer paths, then routes that match a method, then those with more
+ * header matches, then those with more query parameter matches.
+ */
 function comparePrecedence(a: Route, b: Route): number {
   return (
     PATH_RANK[b.path.type] - PATH_RANK[a.path.type] ||

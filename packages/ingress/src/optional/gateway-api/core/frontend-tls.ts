@@ -22,7 +22,10 @@ export interface ClientCheck {
   readonly failure?: Condition | undefined;
 }
 
-/** GATEWAY-3: a listener that requires client certificates rejects clients without one, and all clients if it cannot verify them. */
+/**
+ * GATEWAY-3: a listener that requires client certificates rejects clients without one. If it cannot verify certificates, it rejects all
+ * clients.
+ */
 export function clientCheckOf(
   { metadata, spec }: DeepReadonly<Gateway>,
   listener: DeepReadonly<Listener>,

@@ -108,7 +108,7 @@ export function compileStream(
   return { backends, resolved: resolvedCondition(failures) };
 }
 
-/** The upstream is empty, because backends of the Gateway API are chosen by weight. */
+/** A placeholder for `upstream`. Gateway API routes do not use that field, because they choose among several backends by weight. */
 const NOWHERE: Upstream = { id: '', targets: [] };
 
 function optionsOf({ timeouts }: DeepReadonly<HttpRule>, isGrpc: boolean): RouteOptions {

@@ -20,7 +20,7 @@ const ZLIB_BYTES_MIN = 9;
 const NOT_ASCII_TEXT =
   // oxlint-disable-next-line no-control-regex
   /\xef\xbf\xbd|\xc2[\x80-\x9f]|([\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3})|[^\x07-\r\x1b -~]/g;
-/** A line with fewer such bytes is treated as text in another character set. */
+/** The minimum number of non-text bytes in a binary line. A line with fewer is treated as text in another character set. */
 const BINARY_BYTES_MIN = 3;
 
 export function hasSignature(bytes: string): boolean {

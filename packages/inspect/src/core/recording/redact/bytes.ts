@@ -27,7 +27,7 @@ export function merged(spans: readonly Span[]): Span[] {
   return result;
 }
 
-/** V8 hashes longer strings by their length alone, which would make a Map of them quadratic. */
+/** V8 hashes strings longer than this by their length alone, so using them as Map keys would take quadratic time. */
 const HASHED_LENGTH_MAX = 16_000;
 const ENTRIES_MAX = 200_000;
 

@@ -14,7 +14,7 @@ const QUOTED = String.raw`"(?:[^"\\\n]|\\.){0,4096}"|'[^'\n]{0,4096}'`;
 const AFTER_QUOTED_KEY = String.raw`["'][ \t]{0,80}[:=][ \t]{0,80}(?![{[ \t]|null\b|true\b|false\b)`;
 const MYSQL = String.raw`\b(?:mysql|mariadb)[\w-]{0,10}`;
 
-/** Patterns that assign a value to a name that ends in `name`. */
+/** Returns patterns that match an assignment to any key that ends in `name`. */
 function assignments(name: string, flags: string): RegExp[] {
   return [
     // `name=x`, `name = x` and `"name": x`.
@@ -36,7 +36,7 @@ const PATTERNS = [
   /(?<value>-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-{0,5}(?:[^-]|-(?!----)){0,16384}(?:-----END [A-Z ]{0,40}-----)?)/dg,
   // A JSON Web Token, or a signature in that form.
   /(?<![\w-])(?<value>eyJ[\w-]{8,}\.[\w-]*\.[\w-]{8,})/dg,
-  // A URL's password. A port and the tag before an image's digest look similar.
+  // The password in a URL. The lookaheads exclude two similar forms: a port number, and an image tag followed by a digest.
   /:\/\/[^\s:/@]{0,256}:(?!\d+[/?])(?<value>[^\s"]{1,256})@(?!sha256:)/dg,
   // A token in place of a URL's user.
   /\bhttps?:\/\/(?<value>[^\s:/@"]{1,256})@/dg,

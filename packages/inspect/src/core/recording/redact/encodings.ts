@@ -2,13 +2,13 @@
 import { fromBase64, type Span } from './bytes.ts';
 
 export interface Encoding {
-  /** The shortest match holds four bytes. */
+  /** Matches a run of encoded data that is long enough to hold at least four bytes. */
   readonly pattern: RegExp;
   /** Matches the next line of a wrapped run. Group 1 is its data. */
   readonly continuation?: RegExp;
-  /** Decodes at each alignment, because the encoded data may directly follow other characters of the same alphabet. */
+  /** Decodes a run once for each possible alignment, because the encoded data may directly follow other characters of the same alphabet. */
   readonly decode: (run: string) => readonly string[];
-  /** For a run that does not decode to text: whether it is binary data, rather than a name, a path or a digest. */
+  /** Whether a run that does not decode to text is binary data, rather than a name, a path or a digest. */
   readonly isBlob: (run: string) => boolean;
 }
 
@@ -52,7 +52,7 @@ export const ENCODINGS: readonly Encoding[] = [
     decode: (run) => fromNumbers(run.split(/[ :,+]+/).map((digits) => Number.parseInt(digits, 16))),
     isBlob: () => false,
   },
-  // The lines of a dump are one run, with their columns of text and any prefix that a logger has added.
+  // Consecutive lines of a hex dump are matched as one run, including their text columns and any prefix that a logger has added.
   {
     pattern: new RegExp(
       String.raw`${DUMP_LINE.source}.*(?:\r?\n.{0,200}?${DUMP_LINE.source}.*){0,65536}`,
@@ -87,7 +87,7 @@ function shareOf(text: string, pattern: RegExp): number {
   return 1 - text.replace(pattern, '').length / text.length;
 }
 
-/** Tools wrap base64 and hex at 60 to 76 columns. */
+/** The minimum length of a line that may continue on the next one. Tools wrap base64 and hex at 60 to 76 columns. */
 const WRAPPED_CHARACTERS_MIN = 40;
 
 /** The runs of an encoding in a text. A run that is wrapped over several lines is one run. */

@@ -12,7 +12,7 @@ const EFFORT_MAX = 100;
 interface Context {
   /** The text was decoded from base64 or the like. */
   readonly isEncoded: boolean;
-  /** False for the garbage that results from decoding an ordinary word. */
+  /** False if the input is not readable text, such as the result of decoding an ordinary word as base64. */
   readonly isText: boolean;
   /** False for JSON whose fields were already judged by their names. */
   readonly findsCredentials: boolean;

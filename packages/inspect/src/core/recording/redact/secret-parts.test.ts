@@ -5,7 +5,7 @@ import { Cleaner, LEFT_OUT } from '../clean.ts';
 
 type Value = string | Buffer;
 
-/** An ordinary word is only found by its position in a value. A generated one is found anywhere. */
+/** An ordinary word counts as a credential only in certain positions within a value. A random-looking word counts in any position. */
 const WORD = 'hunterseven';
 const GENERATED = 'Xk29vLq8Zr4m';
 const base64 = (value: Value) => Buffer.from(value).toString('base64');

@@ -11,7 +11,7 @@ const BASE64_DEPTH_MAX = 3;
 
 /** A long word between the separators of URLs, JSON, YAML and the like. */
 const LONG_WORD = /[^\t-\r "'=:;,@/&?<>{}[\]()\\._|-]{10,}/g;
-/** A generated word is searched for in fragments of this size, so that a truncated copy is found too. */
+/** Random-looking words are searched for in fragments of this size, so that a truncated copy is found too. */
 const FRAGMENT = /.{10,12}/g;
 const FRAGMENT_BYTES = 12;
 /** Larger values are archives, such as Helm releases, and their fragments would only fill the memory. */
@@ -45,7 +45,10 @@ function* partsOfText(text: string, depth: number): Generator<string> {
   }
 }
 
-/** The UTF-8 that a program may print after reading these bytes, which can have a byte order mark or another character set. */
+/**
+ * Returns the UTF-8 texts that a program might print after reading these bytes. The bytes may have a byte order mark or use another
+ * character set.
+ */
 function readingsOf(bytes: string): string[] {
   const units = Buffer.from(bytes.slice(0, bytes.length - (bytes.length % 2)), 'latin1');
   let texts: string[];
@@ -65,7 +68,7 @@ function linesOf(text: string): string[] {
     .map(trimmed);
 }
 
-/** Each credential as it is written, and as a parser would return it. */
+/** Returns the credentials in a text, both as written and with escape sequences decoded. */
 function credentialsIn(text: string): string[] {
   const written = credentialSpans(text).flatMap(([start, end]) => {
     const credential = text.slice(start, end);

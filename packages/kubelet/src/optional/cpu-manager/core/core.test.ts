@@ -12,7 +12,10 @@ import type { CpuTopology } from '../../topology-manager/core/cpu-topology.ts';
 import { distributeCpus } from './distribute-cpus.ts';
 import { takeCpus } from './take-cpus.ts';
 
-/** Cores have two threads: the second ones are numbered after all first ones. Sockets alternate, each with one NUMA node. */
+/**
+ * Builds a topology with two threads per core. All first threads are numbered before the second threads. Cores alternate between the
+ * sockets, and each socket has one NUMA node.
+ */
 function machine(cores: number, sockets: number): CpuTopology {
   return Array.from({ length: 2 * cores }, (_, id) => {
     const core = id % cores;

@@ -50,7 +50,7 @@ function levelsOf(topology: CpuTopology): readonly Level[] {
     : ['socket', 'numaNode', 'core'];
 }
 
-/** Groups the CPUs at the last topology level. Groups follow the order of their parents, and those with the fewest CPUs come first. */
+/** Groups the CPUs by each topology level in turn, and returns the innermost groups. At each level, groups with fewer CPUs come first. */
 function groupByTopology(cpus: readonly Cpu[], [level, ...below]: readonly Level[]): Cpu[][] {
   if (level === undefined) return [cpus.toSorted((a, b) => a.id - b.id)];
   const places = [...Map.groupBy(cpus, (cpu) => cpu[level])];

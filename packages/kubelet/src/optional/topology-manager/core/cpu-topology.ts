@@ -20,7 +20,7 @@ export function threadsPerCore(topology: CpuTopology): number {
   return Math.max(1, Math.floor(topology.length / Math.max(1, countOf(topology, 'core'))));
 }
 
-/** A topology without any hierarchy, for nodes that have more CPUs than the machine. */
+/** A topology with one socket, one NUMA node and one thread per core. Used for nodes that declare more CPUs than the machine has. */
 export function flatTopology(count: number): CpuTopology {
   return Array.from({ length: count }, (_, id) => ({ id, core: id, socket: 0, numaNode: 0 }));
 }

@@ -13,7 +13,7 @@ export interface EngineRegistryInfo {
   } | null;
 }
 
-/** Docker Desktop passes the traffic of all containers through its own proxy and mirror anyway. */
+/** Matches Docker Desktop's own proxy and mirror. Nodes need no settings for them, because all container traffic uses them anyway. */
 export const OF_DESKTOP = /\.docker\.internal\b/;
 /** The engine replaces the credentials in a proxy's URL with this text. */
 export const HIDDEN_LOGIN = 'xxxxx:xxxxx@';
@@ -37,7 +37,7 @@ export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
   };
 }
 
-/** The lists of all sources are joined. The proxies are those of the first source that has any. */
+/** Merges the mirrors and insecure registries of all sources. The proxy settings come from the first source that has any. */
 export function mergeRegistries(sources: readonly RegistrySettings[]): RegistrySettings {
   const { httpProxy, httpsProxy, noProxy }: Proxies = sources.find(hasProxy) ?? {};
   const all = (key: 'mirrors' | 'insecure') => [...new Set(sources.flatMap((source) => source[key] ?? []))];

@@ -125,7 +125,7 @@ export class ContainerLab implements RunningLab {
     }));
   }
 
-  /** Nodes are left out, because the figures of a node's container include its pods. */
+  /** Returns the resource usage of the running containers. Nodes are left out, because their usage would include that of their pods. */
   async usage(): Promise<Usage[]> {
     const running = (await this.containers()).filter(
       ({ kind, state }) => state === 'running' && kind !== 'node',

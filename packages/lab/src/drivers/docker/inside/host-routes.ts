@@ -3,8 +3,8 @@ import { docker } from '../engine.ts';
 import { type Container, kindOf } from './list.ts';
 
 /**
- * The metric is high, so that the host's other routes take precedence. The metrics of `netns` labs start at the same base value, and their
- * routes also take precedence over these.
+ * The base route metric. It is high, so that the host's other routes take precedence. `netns` labs use the same base but add a smaller
+ * offset, so their routes take precedence too.
  */
 const ROUTE_METRIC = 10_000;
 

@@ -25,7 +25,7 @@ export interface Container {
   readonly exitCode: number;
   /** Members that run as pods of this node. */
   readonly hosted: readonly string[];
-  /** True if other members are in the same container. It is listed once for each. */
+  /** True if several members share the container, which then appears in the list once per member. */
   readonly isShared?: boolean;
 }
 

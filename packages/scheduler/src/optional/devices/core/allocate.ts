@@ -31,11 +31,11 @@ export class AllocationError extends Error {
 
 export type AnyRequest = DeepReadonly<ExactDeviceRequest | DeviceSubRequest>;
 
-/** A device that a claim gets. */
+/** A device that was chosen for a claim. */
 export interface Choice {
   readonly option: Option;
   readonly candidate: Candidate;
-  /** The claim's part of the capacity, if other claims may use the device too. */
+  /** The share of the device's capacity that this claim consumes. Only set if several claims may use the device. */
   readonly share: Capacity | undefined;
   /** Whether this choice consumes counters of its pool. Only the first share of a device does. */
   readonly needsCounters: boolean;
@@ -48,13 +48,13 @@ export interface Option {
   readonly wanted: AnyRequest;
   readonly deviceClass: AnyDeviceClass;
   readonly count: number;
-  /** With the mode `All`: exactly these devices. */
+  /** For the allocation mode `All`, the exact devices that must be allocated. */
   readonly all?: readonly Candidate[] | undefined;
 }
 
 interface OpenClaim {
   readonly claim: AnyClaim;
-  /** For each request its alternatives, in the order of preference. */
+  /** The alternatives of each request, in order of preference. */
   readonly requests: readonly (readonly Option[])[];
   readonly constraints: readonly Constraint[];
   readonly chosen: Choice[];
@@ -254,7 +254,7 @@ class Search {
     if (needsCounters) this.#counters.giveBack(pool, device);
   }
 
-  /** A device that is already shared has already consumed its counters. */
+  /** Whether any claim already has a share of the device. If so, the device's counters have already been consumed. */
   #hasShares(id: string): boolean {
     return this.#world.inUse.shared.has(id) || (this.#shares.get(id) ?? []).length > 0;
   }

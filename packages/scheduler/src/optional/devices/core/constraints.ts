@@ -16,7 +16,7 @@ export class Constraint {
     this.#isDistinct = matchAttribute === undefined;
   }
 
-  /** Adds the device if the constraint allows it. `name` is that of the request, or `request/alternative`. */
+  /** Adds the device if the constraint allows it. `name` is the name of the request, or `request/alternative`. */
   add(name: string, candidate: Candidate): boolean {
     if (!this.#concerns(name)) return true;
     const value = attributeOf(candidate, this.#attribute);

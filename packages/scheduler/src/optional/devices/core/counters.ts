@@ -11,7 +11,7 @@ export class Counters {
     this.#inUse = inUse;
   }
 
-  /** Takes what the device needs, if there is enough. */
+  /** Subtracts the device's consumption from the pool's counters. Returns false and changes nothing if a counter would become negative. */
   take(pool: Pool, device: AnyDevice): boolean {
     const left = this.#leftOf(pool);
     change(left, device, -1n);

@@ -8,7 +8,7 @@ type Mapping = PodExtendedResourceClaimStatus['requestMappings'][number];
 
 export interface ExtendedRequests {
   readonly requests: readonly DeviceRequest[];
-  /** Which container gets the devices of which request. */
+  /** Maps each container to the requests whose devices it uses. */
   readonly mappings: readonly Mapping[];
 }
 
@@ -60,7 +60,7 @@ export function extendedRequests(
 
 const countOf = ({ exactly }: DeviceRequest): number => exactly?.count ?? 0;
 
-/** The devices that a container needs in addition to those of `others`, which it reuses first. */
+/** Computes how many more devices a container needs after it has reused the devices of the requests in `others`. */
 function needOf(
   container: Container | undefined,
   index: number,

@@ -34,7 +34,7 @@ export function withTaints(
   });
 }
 
-/** Slices by pool, of the newest generation only. A driver replaces the older ones soon. */
+/** Groups slices by pool, and keeps only each pool's newest generation. The driver is about to replace the older slices. */
 export function newestSlices(slices: readonly AnySlice[]): ReadonlyMap<string, readonly AnySlice[]> {
   const byPool = Map.groupBy(slices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
   for (const [pool, all] of byPool) {
@@ -59,7 +59,7 @@ export function poolsFor(node: AnyNode, byPool: ReadonlyMap<string, readonly Any
   return pools.toSorted((a, b) => compareLists(rank(a), rank(b)));
 }
 
-/** Slices with shared counters apply to all nodes. */
+/** Whether the slice applies to the node. Slices with shared counters apply to all nodes. */
 function isUsable({ spec }: AnySlice, node: AnyNode): boolean {
   if ((spec.sharedCounters ?? []).length > 0) return true;
   if (spec.perDeviceNodeSelection !== true) return isFor(node, spec);
@@ -92,7 +92,7 @@ function poolOf(id: string, slices: readonly AnySlice[], here: readonly AnySlice
   }
 }
 
-/** Undefined if two sets have the same name. */
+/** Returns the amount of each shared counter, keyed by `set/counter`. Returns undefined if two counter sets have the same name. */
 function countersOf(slices: readonly AnySlice[]): ReadonlyMap<string, bigint> | undefined {
   const sets = slices.flatMap(({ spec }) => spec.sharedCounters ?? []);
   if (new Set(sets.map(({ name }) => name)).size < sets.length) return undefined;

@@ -22,7 +22,10 @@ export interface Candidate {
 export interface Pool {
   /** `driver/pool` */
   readonly id: string;
-  /** Incomplete while its driver is replacing the slices; invalid if they contradict each other. No device is taken from such a pool. */
+  /**
+   * A pool is `incomplete` while its driver is replacing its slices, and `invalid` if the slices contradict each other. Devices are only
+   * allocated from `ready` pools.
+   */
   readonly state: 'ready' | 'incomplete' | 'invalid';
   /** The devices for the node, in the order in which they are tried. */
   readonly candidates: readonly Candidate[];
