@@ -99,7 +99,7 @@ const OPTIONS = {
 function readArguments(argv: readonly string[]): Wanted | undefined {
   try {
     const { values, positionals } = parseArgs({
-      args: argv.filter((word) => word !== '--'), // npm passes on a second `--`
+      args: argv.filter((word) => word !== '--'), // npm forwards any extra `--` to the script
       allowPositionals: true,
       options: OPTIONS,
     });

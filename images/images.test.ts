@@ -23,13 +23,13 @@ suite('the base image', () => {
   };
   const chosen = (sources: Partial<BaseSources>) => baseImage(() => undefined, { ...offline, ...sources });
 
-  test("prefers the public Node.js image, then Debian's archive, then the machine's programs", async () => {
+  test('the base image is the public Node.js image, or else is built from Debian packages, or else from host binaries', async () => {
     assert.equal(await chosen({ pull: works, bootstrap: works }), PUBLIC_BASE);
     assert.match(await chosen({ bootstrap: works, copy: works }), /^kubelab-base:debian13-/);
     assert.match(await chosen({ copy: works }), /^kubelab-base:[0-9a-f]{12}$/);
   });
 
-  test("replaces a base made from the machine's programs as soon as a better one is available", async () => {
+  test('a base image built from host binaries is replaced as soon as the public image can be pulled', async () => {
     const has = (image: string) => Promise.resolve(/:[0-9a-f]{12}$/.test(image));
     assert.match(await chosen({ has }), /^kubelab-base:[0-9a-f]{12}$/);
     assert.equal(await chosen({ has, pull: works }), PUBLIC_BASE);
@@ -98,7 +98,7 @@ suite("the machine's settings in the build", () => {
 });
 
 suite('on macOS', () => {
-  test("kubectl's sessions give sed -i a suffix, which BSD sed requires", () => {
+  test('the scripts in tests/kubectl pass a backup suffix to sed -i, as BSD sed requires', () => {
     const { stdout, status } = spawnSync('grep', ['-rn', 'sed -i ', join(ROOT, 'tests/kubectl')], {
       encoding: 'utf8',
     });

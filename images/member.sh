@@ -1,5 +1,6 @@
 #!/bin/sh
-# Starts kubelab in the members' image: the component's bundle, or an installed package's own JavaScript, or the sources.
+# The entry point of kubelab's container image. Runs the first of these that exists: the component's bundle, the installed
+# package's JavaScript, or the TypeScript sources.
 root=${0%/images/member.sh}
 # The V8 flags are the same as in packages/lab/src/self.ts.
 case $1 in

@@ -142,7 +142,7 @@ test("each component's code mentions every value of its enums, except for one fa
   assert.deepEqual(unnamed, []);
 });
 
-test('a gap is removed once a component that could implement it reads the field', () => {
+test("no field is listed as unimplemented in GAPS if a component's code already reads it", () => {
   const components = COMPONENTS.map(wordsOf);
   const fieldCount = (name: string) => settable.filter((field) => field.name === name).length;
   const stale = GAPS.filter((gap) => isTotal(gap) && gap.event === undefined).flatMap(({ types, fields }) =>

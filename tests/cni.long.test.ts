@@ -128,7 +128,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     assert.match((await lab.kubelab(['why', 'node/node-1'])).stdout, /it has no CNI plugin/);
   });
 
-  test('reset brings back a killed node that has no plugin yet', async () => {
+  test('reset restarts a killed node even if no CNI plugin is installed yet', async () => {
     await lab.ok(['kill', 'node-2']);
     await lab.ok(['reset']);
     assert.match(await lab.ok(['status']), /node-2 +running/);

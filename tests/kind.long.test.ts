@@ -84,7 +84,7 @@ suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
   after(() => stopEngine());
 
   for (const driver of ['docker', 'netns'])
-    test(`${driver}: loaded images run on nodes with the longest names`, {
+    test(`${driver}: "kind load" works for nodes whose names have the maximum length`, {
       skip: driver === 'netns' && process.getuid?.() !== 0 && 'needs root for network namespaces',
     }, async () => {
       await using caller = new KindCaller(driver);

@@ -69,7 +69,7 @@ suite('a lab with the netns driver', { skip: unavailable(), timeout: 900_000 }, 
     for (const name of ['node-1', 'node-2', 'node-3']) assert.ok(await nodeReady(name), name);
   });
 
-  test('on a busy machine each node gets as much CPU as four other processes', async () => {
+  test("the lab's cgroup gives each node the CPU weight of four ordinary processes", async () => {
     const own = (await readFile('/proc/self/cgroup', 'utf8')).split('\n');
     const isUnified = existsSync('/sys/fs/cgroup/cgroup.controllers');
     const isInRoot = own.some((line) => (isUnified ? line === '0::/' : /:(.*,)?cpu(,.*)?:\/$/.test(line)));

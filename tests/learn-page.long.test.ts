@@ -120,7 +120,7 @@ suite('the lesson controls in the dashboard', {
       }
     });
 
-    test("the board cannot kill the terminal's node, and the lesson recovers that node after a command has killed it", async () => {
+    test("the dashboard has no Kill button for the terminal's node, and can recover that node if a command kills it", async () => {
       const kill = (node: string) =>
         page.locator(`[data-node=${node}]`).getByRole('button', { name: 'Kill' });
       await kill('node01').waitFor();

@@ -39,7 +39,7 @@ test('a hollow lab shows a lesson and remembers the step across a restart, but r
   assert.ok(!existsSync(join(folder, 'has-run')));
 });
 
-test('on a terminal, each third-party lesson asks once before it starts', {
+test('on a terminal, the user is asked once for consent before each third-party lesson starts', {
   skip: process.platform !== 'linux' && "needs util-linux's script",
 }, async (t) => {
   const lab = new TestLab('consent');

@@ -129,7 +129,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await eventually('it is Ready again', async () => (await readiness(FAR)) === 'True', 120_000);
   });
 
-  test('the other machine cannot reach pods or the registry by routing their subnet through this one', async () => {
+  test("the other machine cannot reach pods or the registry by using this machine as a gateway to the lab's subnet", async () => {
     await lab.kubectlOk(['create', 'service', 'nodeport', 'moving', '--tcp=8080', '--node-port=30080']);
     const node = (await lab.kubectlOk(['get', 'pod/near-web', '-o=jsonpath={.status.hostIP}'])).trim();
     const subnet = node.replace(/\d+$/, '0/24');

@@ -49,7 +49,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
     assert.equal((await admin.list(Node)).items.length, 1);
   });
 
-  test('its command runs the components, and prints its own installed name', async () => {
+  test('the installed kubelab command runs the components, and shows the name "kubelab" in help and completions', async () => {
     const command = join('node_modules', '.bin', 'kubelab');
     assert.match(await run(command, ['etcd-lite', '--help']), /^Usage: kubelab etcd-lite/);
     assert.match(await run(command, ['completion', 'fish']), /^complete -c kubelab/m);

@@ -174,7 +174,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     });
     after(() => browser?.close());
 
-    test('the board shows the dead node and its stopwatch, and has no action buttons', async () => {
+    test('the dashboard shows the dead node and the recovery times, but no action buttons', async () => {
       await sees('[data-node=node-2]', 'down');
       await sees('.watch[data-over=true]', /node-2 killed[^]*Pods evicted\d[^]*New pods ready\d/);
       for (const hash of [
@@ -196,7 +196,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       }
     });
 
-    test('it shows explanations, who made each write, traces, scheduling decisions, logs and what is missing', async () => {
+    test('the recording shows explanations, write authors, traces, scheduling decisions, logs and a list of missing data', async () => {
       await sees('.explanation', 'needs the Secret absent');
       const pod = must(recording.placements.find(({ node }) => node === 'node-1')?.pod);
       await go(`#/objects/-/v1/pods/${pod}?tab=why`);
@@ -278,7 +278,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       assert.ok(count > 1000, `${count} objects were compared`);
     });
 
-    test('it makes no requests outside the file, and is not allowed to', async () => {
+    test('the recording makes no network requests, and its Content Security Policy forbids them', async () => {
       assert.deepEqual(problems, []);
       const policy = await page.locator('meta[http-equiv=Content-Security-Policy]').getAttribute('content');
       assert.match(

@@ -115,7 +115,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     (t) => checkInformers(t, (round) => round % 3 !== 0),
   );
 
-  test('a CRD is served with its new schema even if a reset has made it reuse a generation', async () => {
+  test("a CRD's new schema takes effect even if its generation number was already used before a reset", async () => {
     for (const field of ['first', 'second']) {
       const { spec } = definitionOf('Tab', { properties: { [field]: { type: 'string' } } });
       await lab.ask('PATCH', `${DEFINITIONS}/tabs.stable.example.com`, { spec });
@@ -186,7 +186,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
   );
 
   longTest(
-    'backups include saves, and a reset without a name restores a stopped lab to its first ready state',
+    'backups include saves, and a plain "reset" restores a stopped lab to the "first-ready" save',
     async (t) => {
       const copy = new TestLab('resetcopy');
       t.after(() => copy.remove());

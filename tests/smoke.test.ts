@@ -312,7 +312,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   });
 
   longTest(
-    "the empty board starts the demo, which shows the counter's node failing and the recovery",
+    '"Start the demo" on an empty dashboard runs the demo, which shows a node failure and the recovery',
     needsContainers,
     async () => {
       await lab.kubectlOk(['delete', 'deployments,services,pods', '--all', '--now', '--wait=false']);

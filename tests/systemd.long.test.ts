@@ -96,7 +96,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     assert.deepEqual([code, /Permission denied \(publickey\)/.test(stderr)], [255, true]);
   });
 
-  test('the commands for a node reject other members', async () => {
+  test('the ssh, docker and crictl commands reject a target that is not a node, and print a hint', async () => {
     const hints = { ssh: /kubelab shell etcd-1/, docker: /container engine/, crictl: /container runtime/ };
     for (const [command, hint] of Object.entries(hints)) {
       const { stderr } = await lab.kubelab([command, 'etcd-1']);
@@ -173,7 +173,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     assert.match(await ssh('node-2', 'journalctl --boot=-1 --unit=containerd'), /Stopped containerd/);
   });
 
-  test("sshd listens only on loopback and the lab's network, also if its node restarts on a second network", async (t) => {
+  test("sshd listens only on loopback and the lab's network, even if its node restarts with a second network attached", async (t) => {
     const docker = async (...words: string[]) => {
       const { code, stdout, stderr } = await execute('docker', words);
       assert.equal(code, 0, stderr);
@@ -198,7 +198,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     );
   });
 
-  test('a restart of the lab is like a reboot, and a new container keeps the restored etcd', async () => {
+  test('restarting the lab does not bring back a removed manifest, and a recreated node keeps its restored etcd data', async () => {
     const manifests = '/etc/kubernetes/manifests';
     await kubectl('create configmap restored');
     await ssh(

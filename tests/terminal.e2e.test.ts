@@ -201,7 +201,7 @@ const PREREQUISITES = new Set([
 /** These steps start their own labs, which takes a long time. */
 const LONG = new Set(['learn', 'restore']);
 
-test('every command has a step in this file', () => {
+test('this test file covers every kubelab command', () => {
   assert.deepEqual(Object.keys(STEPS).toSorted(), Object.keys(COMMANDS).toSorted());
 });
 

@@ -97,7 +97,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
   });
   after(() => lab.remove());
 
-  test('a second reset without a name keeps the undo save, which restores a node with its volume', async () => {
+  test('after two plain resets, the undo save still restores a removed node and its volume', async () => {
     await lab.ok(['up', '--nodes=2']);
     const file = await runWithClaim('far', 'node-2');
     await writeFile(file, 'far');
@@ -113,7 +113,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     assert.deepEqual(await describe('before-reset'), undo);
   });
 
-  test('a change to files only is undone, even in a stopped lab', async () => {
+  test('undo works if only files in a volume had changed, even if the lab was stopped before the reset', async () => {
     await writeFile(rows, 'only a file');
     await lab.ok(['stop']);
     await lab.ok(['reset', 'shop']);
@@ -236,7 +236,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.ok(['saves', '--delete', 'before-reset']);
   });
 
-  test('watchers see a deletionTimestamp, a removed pod loses its Lease, and kubectl forgets a removed version', async (t) => {
+  test("a reset shows watchers a deletionTimestamp, releases a removed pod's Lease, and refreshes kubectl's API cache", async (t) => {
     await lab.ask('POST', LEASES, { metadata: { name: 'leader' }, spec: { holderIdentity: 'db_1' } });
     await lab.ok(['save', 'operator']);
     await runPod('rival', 'node-1');
@@ -275,7 +275,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.kubectlOk(['get', 'tabs']);
   });
 
-  test('"first-ready" has the volumes of a lab that was used before its first "up" finished', async () => {
+  test('the "first-ready" save includes volume data that was written before the first "up" finished', async () => {
     await work('used');
     await writeFile(join(saves, 'first-ready.due'), '');
     await lab.ok(['up']);

@@ -62,7 +62,7 @@ const CLAIM = JSON.stringify({
 suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => {
   const lab = newLab('upstream-hollow');
 
-  test("all four run a Deployment with the user's flags, and listen only on loopback", async () => {
+  test("with --upstream=all, the components apply the user's flags, run a Deployment and listen only on loopback", async () => {
     const arg = '--apiserver-arg=service-node-port-range=31000-31009';
     await lab.ok(
       ['up', '--driver=hollow', ...SMALL, '--etcd=1', '--apiservers=1', '--upstream=all', FROM, arg],
@@ -115,7 +115,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
   });
 
   for (const parts of ['etcd,apiserver', 'etcd,scheduler,controller-manager'])
-    test(`the lab keeps the same pods when only ${parts} are upstream's`, async () => {
+    test(`existing pods survive a switch to --upstream=${parts}`, async () => {
       const pods = () => lab.kubectlOk(['get', 'pods', '-o', 'name']);
       const before = (await pods()).trim().split('\n');
       await lab.ok(['up', `--upstream=${parts}`, FROM], LONG);
@@ -132,7 +132,7 @@ suite('a lab on an existing etcd cluster', { skip: withoutUpstream }, () => {
   const [owner, guest] = [newLab('upstream-store'), newLab('upstream-guest')];
   const hollow = ['up', '--driver=hollow', ...SMALL, '--apiservers=1'];
 
-  test('the etcd cluster is rejected while another cluster uses it, and accepted afterwards', async () => {
+  test("--store rejects an etcd cluster while another cluster's API servers use it, and accepts it once they stop", async () => {
     await owner.ok([...hollow, '--etcd=1', '--upstream=etcd', FROM], LONG);
     await owner.kubectlOk(['create', 'configmap', 'kept', '--from-literal=from=before']);
     const variables = await owner.ok(['env']);

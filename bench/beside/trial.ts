@@ -19,7 +19,7 @@ export interface Figure {
   readonly atMost?: number;
 }
 
-/** A workload for a new control plane, and the rows that it measures, keyed by their names in `--rows`. */
+/** A workload that runs on a fresh control plane. `figures` describes its result rows, keyed by the names that `--rows` accepts. */
 export interface Trial {
   readonly figures: Readonly<Record<string, Figure>>;
   /** May omit rows that were not requested. */

@@ -68,8 +68,8 @@ export function protobufTable(
 
 /**
  * The JSON name of a protobuf field. Mostly it is the same, sometimes it differs in case or special characters (`uID`, `Webhooks`, `$ref`),
- * and the fields of some messages are inlined (`volumeSource`). A scalar without a counterpart was renamed or dropped in the description,
- * and has no JSON name.
+ * and the fields of some messages are inlined (`volumeSource`). Returns undefined for a scalar field that was renamed in or
+ * removed from the OpenAPI schema.
  */
 function jsonName(
   field: string,

@@ -28,14 +28,14 @@ describe('a test process that does not exit', { concurrency: true }, () => {
     assert.match(lines, /stopped after 6 s \(running: waits\)/);
   });
 
-  test('reports a failed test that left something open', async (t) => {
+  test('is reported with both the test failure and the handle that the test left open', async (t) => {
     const source = `test('leaks', () => { setTimeout(() => {}, 50_000); throw new Error('the cause'); });`;
     const { output, lines } = await runFile(t, source);
     assert.match(lines, /leaks: the cause/);
     assert.match(output, /still open after the last test: .*Timeout/);
   });
 
-  test('keeps its results if it blocks while it exits', async (t) => {
+  test('still has its results reported if it hangs in an exit handler', async (t) => {
     const block = `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10_000)`;
     const source = `test('passes', () => {}); process.on('exit', () => { ${block}; process.exitCode = 1; });`;
     assert.match((await runFile(t, source)).lines, /1 passed, 0 failed/);

@@ -194,7 +194,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.equal(code, 2);
   });
 
-  test('a change that a slow timer would also cause without the fault is not reported as a symptom', async (t) => {
+  test('a delayed change that would also happen without the fault is not reported as a symptom', async (t) => {
     const folder = await scratch(t);
     // The readiness delay is longer than a run without faults, but shorter than the operator's slow restart.
     const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 9 };
@@ -230,7 +230,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     );
   });
 
-  test('a pause in the workload does not explain away a symptom that appeared once', async (t) => {
+  test('a symptom that appeared only once is reported as intermittent, even if the workload contains a sleep', async (t) => {
     // The operator misbehaves only on its fifth start, which is its restart in the first trial.
     const flaky =
       'echo >> "$TMPDIR/starts"; test $(wc -l < "$TMPDIR/starts") -ne 5 || kubectl create configmap once; exec "$@"';
@@ -249,7 +249,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.match(stdout, /0 passed\. 1 intermittent symptom\.[^]*ConfigMap once exists/, stdout + stderr);
   });
 
-  test('undisturbed runs that fail or disagree give exit code 2 and the reason', async (t) => {
+  test('if the baseline runs fail or end in different states, the command prints the reason and exits with code 2', async (t) => {
     const folder = await scratch(t);
     const failed = await crashtest(
       folder,
@@ -269,7 +269,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.match(varied.stderr, /disagree\.\n {2}ConfigMap first: the runs ended with 1, 0, 0/);
   });
 
-  test('an interruption keeps the symptom that was seen, whose accept.txt then makes a test pass', async (t) => {
+  test('an interrupted run reports the symptom found so far, and passing its accept.txt makes the next run pass', async (t) => {
     const folder = await scratch(t);
     const [report, junit] = [join(folder, 'report'), join(folder, 'junit.xml')];
     const flags = ['--settle=2s', `--workload=${create()} && ${awaitOutput('get secret db-tls')}`];

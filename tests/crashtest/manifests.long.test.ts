@@ -24,7 +24,7 @@ function crashtest(words: readonly string[], env: Record<string, string>, input 
 }
 
 suite('crashtest --manifests', { concurrency: true, skip: withoutKubectl }, () => {
-  test('two copies of an operator get their pods, fixed ports and paths, and the host stays untouched', {
+  test('two parallel copies of an operator can use the same ports and paths, and write no files on the host', {
     skip: withoutNamespaces,
   }, async (t) => {
     const folder = await scratch(t);
@@ -54,7 +54,7 @@ suite('crashtest --manifests', { concurrency: true, skip: withoutKubectl }, () =
     assert.deepEqual([...paths.filter(existsSync), ...(await readdir(folder))], []);
   });
 
-  test('a replay installs the manifests, and a webhook that fails open permits downtime', {
+  test('a replay installs the manifests, and can inject downtime if the webhook has failurePolicy Ignore', {
     skip: withoutNamespaces,
   }, async (t) => {
     const folder = await scratch(t);

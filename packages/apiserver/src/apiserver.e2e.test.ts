@@ -220,7 +220,7 @@ function codeOf(
   });
 }
 
-test('S1 a valid certificate gets 200, one from another CA 401, none 403; a serving certificate is rejected', async () => {
+test('S1 a client certificate gets 200, a serving certificate or one from another CA gets 401, and no certificate gets 403', async () => {
   assert.equal(await codeOf(lab.admin), 200);
   assert.equal(await codeOf({}), 403);
   assert.equal(await codeOf({}, '/version'), 200);

@@ -40,7 +40,7 @@ test('a continue token cannot be combined with a resourceVersion', async () => {
   assert.equal(refused.json.message, 'specifying resource version is not allowed when using continue');
 });
 
-test('a list whose version was compacted can continue with the token in the error', async () => {
+test('after a compaction, a paginated list can resume with the continue token from the 410 response', async () => {
   for (const name of ['b1', 'b2', 'b3']) await api.make(CM, { metadata: { name } });
   const page = await api.ask(`GET ${CM}?limit=1&fieldSelector=metadata.name!%3Da2`);
   await api.make(CM, { metadata: { name: 'b4' } });
@@ -62,7 +62,7 @@ test('a list whose version was compacted can continue with the token in the erro
   );
 });
 
-test('a compacted version expires even if the resource has not changed since', async () => {
+test('listing at a compacted resourceVersion gives 410, even if the resource has not changed since', async () => {
   const page = await api.ask(`GET ${CM}?limit=1`);
   await api.namespace('unrelated');
   api.store.compactedRevision = api.store.revision;

@@ -56,7 +56,7 @@ async function start(t: TestContext, config: ApiServerConfig) {
   return { server, get };
 }
 
-test('new ApiServer accepts the original configuration object', async (t) => {
+test('the ApiServer constructor still accepts a configuration object in the original format', async (t) => {
   const { server, get } = await start(t, OF_944ECD7);
   assert.deepEqual([server.isBootstrapped, server.isStopping], [true, false]);
   const path = '/api/v1/namespaces/default/services/kubernetes';
@@ -67,7 +67,7 @@ test('new ApiServer accepts the original configuration object', async (t) => {
   assert.equal(await get('/apis/networking.k8s.io/v1/ipaddresses/10.97.0.1', 'admin'), 200);
 });
 
-test('new ApiServer applies the security settings of a configuration object, and their later changes', async (t) => {
+test('ApiServer applies the security settings passed to its constructor, and they can be changed at run time', async (t) => {
   const { server, get } = await start(t, {
     ...OF_944ECD7,
     runtimeConfig: ['batch/v1=false'],

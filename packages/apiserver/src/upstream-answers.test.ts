@@ -111,7 +111,7 @@ test('a time zone must be spelled as in the IANA database', async () => {
   }
 });
 
-test("claim templates need a valid volume name, and an autoscaler's target needs its API group", async () => {
+test("a volumeClaimTemplate's name must be a valid volume name, and an HPA's scaleTargetRef needs an API group", async () => {
   for (const name of [undefined, 'Bad_name', 'a.b']) {
     const volumeClaimTemplates = [{ metadata: { name }, spec: specOf('persistentvolumeclaims') }];
     const answer = await tried(at('apps/v1', 'statefulsets'), {
@@ -291,7 +291,7 @@ test('responses include the nulls that Go writes, and writing them back changes 
   assert.deepEqual((await api.ask(`PUT ${CORE}/pods/probed/status`, { body: bound })).json, bound);
 });
 
-test('a Scale of 0 omits replicas, and a review has no name', async () => {
+test('a Scale with 0 replicas omits spec.replicas, and an access review is returned with empty metadata', async () => {
   const path = at('apps/v1', 'deployments');
   await api.make(path, { metadata: { name: 'off' }, spec: { ...specOf('deployments.apps'), replicas: 0 } });
   assert.deepEqual((await api.ask(`GET ${path}/off/scale`)).json.spec, {});

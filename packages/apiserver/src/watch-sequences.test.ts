@@ -106,7 +106,7 @@ test('other kinds are removed in one event, and their finalizers keep their orde
   ]);
 });
 
-test('the first delete of a namespace only marks it, and later deletes wait until it is empty', async () => {
+test('the first delete of a namespace only marks it as terminating, and later deletes have no effect until it is empty', async () => {
   await api.make(NAMESPACES, { metadata: { name: 'full' } });
   const policies = ['Foreground', 'Orphan'].map(
     (policy) => `DELETE ${NAMESPACES}/full?propagationPolicy=${policy}`,

@@ -39,7 +39,7 @@ for (const [line, asked, message] of REFUSED) {
   });
 }
 
-test('unknown fields are dropped, reported or rejected, with the message for each kind of write', async () => {
+test('unknown fields are handled according to fieldValidation, and update, patch and apply each have their own error', async () => {
   const odd = { metadata: { name: 'odd' }, extra: 1 };
   const warned = await api.ask(`POST ${CM}`, { body: odd });
   assert.deepEqual([warned.code, warned.warnings], [201, ['unknown field "extra"']]);

@@ -66,7 +66,7 @@ test('invalid and expensive expressions are rejected', () => {
   assert.deepEqual(deviceSelectorProblem(nested), { forbidden: 'too complex, exceeds cost limit' });
 });
 
-test('distinguishes equal devices of two drivers', () => {
+test('a selector distinguishes identical devices that belong to different drivers', () => {
   for (const driver of [DRIVER, 'other.example.com', DRIVER])
     assert.equal(selectors.matches(`device.driver == "${DRIVER}"`, driver, GPU), driver === DRIVER);
 });

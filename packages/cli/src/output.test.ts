@@ -17,7 +17,7 @@ test('a slow reader receives all output, even if it exceeds the pipe buffer', as
   assert.deepEqual(lines.toSorted(), ['1000000', 'exit 0']);
 });
 
-test('a command continues when the reader of stdout and stderr exits', async () => {
+test('a command runs to completion even if the process that reads its stdout and stderr exits', async () => {
   const write = `for (const stream of [process.stdout, process.stderr]) stream.write('line\\n'.repeat(100_000))`;
   assert.deepEqual(await piped(write, '| head -n 1'), ['line', 'exit 0']);
 });

@@ -15,7 +15,7 @@ suite('writing to a path that the user has chosen', () => {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  test('a link stays a link, whether or not its target exists', async () => {
+  test('replaceFile keeps a symbolic link and writes to its target, even if the target does not exist yet', async () => {
     await symlink('real', path);
     for (const text of ['first', 'second']) {
       await replaceFile(path, text);

@@ -64,7 +64,7 @@ async function startController(results: (() => Result)[] = []) {
   return { clock, passes, afterwards, write };
 }
 
-test('CAUSE-1 concurrent passes see only their own causes, and code that outlives a pass sees none', async () => {
+test('CAUSE-1 each concurrent reconcile sees only the writes that triggered it, and code that runs after it sees none', async () => {
   const { clock, passes, afterwards, write } = await startController();
   const [a1, b1, a2, a3] = [await write('a'), await write('b'), await write('a'), await write('a')];
   await clock.advance(1000);
@@ -72,7 +72,7 @@ test('CAUSE-1 concurrent passes see only their own causes, and code that outlive
   assert.deepEqual(afterwards, ['', '', '']);
 });
 
-test('a retried pass keeps its causes, and a delayed one keeps them until the next event', async () => {
+test('a retried reconcile keeps its trace causes, and a requeued one keeps them until the next watch event', async () => {
   const fail = () => {
     throw errors.conflict(ConfigMap, 'a');
   };
@@ -98,7 +98,7 @@ test('if there are too many causes, the first and the newest are kept', () => {
   );
 });
 
-test('writes carry an ASCII trace header of limited size, and the work on an object is reported once, with a write to it', async (t) => {
+test('writes carry a size-limited ASCII trace header, and traced work is sent only with the next write to its object', async (t) => {
   const headers: (string | undefined)[] = [];
   const server = http.createServer((request, response) => {
     headers.push(request.headers[TRACE_HEADER] as string | undefined);

@@ -13,7 +13,7 @@ function waitedFor(patience: AdaptiveWait, calls: number, ms: number): number {
   return count;
 }
 
-test('calls to a fast disk always block, despite an occasional slow response', () => {
+test('blocking calls stay allowed on a fast disk, despite an occasional slow call', () => {
   const patience = new AdaptiveWait(0.5);
   for (let i = 0; i < 100; i++) {
     assert.equal(waitedFor(patience, 10, 0.08), 10);
@@ -21,7 +21,7 @@ test('calls to a fast disk always block, despite an occasional slow response', (
   }
 });
 
-test('calls to a slow disk block less and less often, until the disk is fast again', () => {
+test('blocking calls are allowed less and less often on a slow disk, until the disk is fast again', () => {
   const patience = new AdaptiveWait(0.5);
   assert.ok(waitedFor(patience, 20_000, 10) < 100);
   while (!patience.mayBlock());

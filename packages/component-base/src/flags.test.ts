@@ -114,7 +114,7 @@ suite('flags', () => {
     assert.doesNotMatch(helpText('x', 'Does x.', fixed), /--way/);
   });
 
-  test('nearest suggests nothing that is more than two edits away', () => {
+  test('nearest() suggests a name only if it is within two edits of the input', () => {
     assert.equal(nearest('statsu', ['status', 'start']), 'status');
     assert.equal(nearest('stauts', ['start', 'status']), 'status');
     assert.equal(nearest('xyz', ['status', 'start']), undefined);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { HealthMetrics, runHealthChecks } from './health.ts';
 import { metricsText } from './metrics-text.ts';
 
-test('health checks run by name, verbosely, and with exclusions', () => {
+test('health checks can be run individually or excluded, and a failure lists the result of each check', () => {
   const ask = (path: string) =>
     runHealthChecks({ sync: () => false }, new URL(path, 'https://x'), new HealthMetrics());
   assert.deepEqual(ask('/readyz?exclude=sync'), { code: 200, text: 'ok' });

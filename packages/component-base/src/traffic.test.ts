@@ -4,7 +4,7 @@ import { Traffic } from './traffic.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('a single request per event loop iteration is always reported as the only request', async () => {
+test('isFirstOfFew is always true if there is one request per event loop iteration', async () => {
   const traffic = new Traffic();
   for (let i = 0; i < 3; i++) {
     assert.equal(traffic.isFirstOfFew(), true);
@@ -12,7 +12,7 @@ test('a single request per event loop iteration is always reported as the only r
   }
 });
 
-test('only the first request of a burst is reported as the only request, and no request in the following bursts is', async () => {
+test('isFirstOfFew is true for the first request of a burst, and then false until requests arrive one at a time again', async () => {
   const traffic = new Traffic();
   assert.deepEqual(
     [traffic.isFirstOfFew(), traffic.isFirstOfFew(), traffic.isFirstOfFew()],

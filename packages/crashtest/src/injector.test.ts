@@ -24,7 +24,7 @@ function setUp() {
   return { injector, write, deleted };
 }
 
-test('a write of a metadata-only client is attributed to the operator', async () => {
+test('a write is attributed to the operator even if the response is a PartialObjectMetadata', async () => {
   const { injector, write } = setUp();
   const object = { metadata: { namespace: 'default', name: 'db', resourceVersion: '7' } };
   const type = { apiVersion: 'meta.k8s.io/v1', kind: 'PartialObjectMetadata' };
@@ -34,7 +34,7 @@ test('a write of a metadata-only client is attributed to the operator', async ()
   assert.deepEqual(injector.writes, [{ change, subresource: '', isGuarded: false, followsError: false }]);
 });
 
-test('only a Lease that is held and would expire is removed after a crash', async () => {
+test('after a crash, a Lease is deleted only if it has a holder and an expiry time', async () => {
   const { injector, write, deleted } = setUp();
   const held = { holderIdentity: 'a', leaseDurationSeconds: 15, renewTime: '2026-01-01T00:00:00.000000Z' };
   for (const [name, spec] of [
@@ -51,7 +51,7 @@ test('only a Lease that is held and would expire is removed after a crash', asyn
   assert.deepEqual(deleted, ['leader']);
 });
 
-test('a streaming list is never behind, because it starts with the current state', () => {
+test('a watch with sendInitialEvents never counts as lagging, because it starts with the current state', () => {
   const { injector } = setUp();
   injector.revision = 9;
   const isBehind = (query: string) =>

@@ -103,7 +103,7 @@ test('a write passes unchanged over HTTP/2, and a dropped response still commits
   assert.equal(bodies.length, 3);
 });
 
-test('repeated headers stay apart in HTTP/1.1, HTTP/2 and upgrades, and in responses', async (t) => {
+test('repeated headers are not merged in HTTP/1.1, HTTP/2 or upgrade requests, or in responses', async (t) => {
   const seen: unknown[] = [];
   const note = ({ headersDistinct }: IncomingMessage) => seen.push(headersDistinct['impersonate-group']);
   const { server, url, tls, send, open } = await proxied(t, (incoming, outgoing) => {
@@ -129,7 +129,7 @@ test('repeated headers stay apart in HTTP/1.1, HTTP/2 and upgrades, and in respo
   assert.deepEqual(seen, [groups, groups, groups]);
 });
 
-test('PROXY-2 a watch gets whole events and then 410 Gone, in JSON and in protobuf', async (t) => {
+test('PROXY-2 a watch that the proxy expires gets only complete events before 410 Gone, in JSON and in protobuf', async (t) => {
   const forms = [
     ['application/json', Buffer.from('{"type":"ADDED","object":{}}\n')],
     ['application/vnd.kubernetes.protobuf;stream=watch', protobufWatchFrame('ADDED', Buffer.from('a\nb'))],

@@ -108,14 +108,14 @@ test('FIND-1 a symptom that does not repeat, or that resolves over time, is not 
   assert.deepEqual(await resultsOf([missing('Secret b'), {}, missing('Secret b')]), ['finding']);
 });
 
-test('a slow repeat does not excuse a symptom that waiting cannot repair', async () => {
+test('a symptom that waiting cannot fix is not attributed to slowness, even if the repeated trial was slow', async () => {
   const symptoms = [{ type: 'recreated', object: 'Pod a', message: 'Pod a was created twice.' } as const];
   assert.deepEqual((await searched([A], [{ symptoms }, { longestSilenceMs: 5000 }])).results, [
     'not-repeated',
   ]);
 });
 
-test('a symptom that only a repeat shows keeps its evidence, and a slow run does not excuse it', async () => {
+test('a symptom that first appears in a repeated trial is reported with its evidence, even if a later run is slow', async () => {
   const { intermittent } = await searched(
     [A],
     [missing('Secret x'), missing('Secret y'), { longestSilenceMs: 5000 }],
@@ -146,7 +146,7 @@ test('one bug that affects two objects is one finding, and a different bug is a 
   ]);
 });
 
-test('new trials pause when the rest of the budget is needed for confirming, and a suspect is repeated even after the budget', async () => {
+test('new trials wait if the remaining time is needed to confirm symptoms, and confirmation may exceed the time budget', async () => {
   const bug = missing('Secret x');
   assert.deepEqual((await searched([A, B], [bug, bug], { repeatMs: 2_000_000 })).order, [
     'hasty a',
@@ -156,7 +156,7 @@ test('new trials pause when the rest of the budget is needed for confirming, and
   assert.deepEqual((await searched([A, B], [bug, 'budget', bug])).results, ['finding', 'not-tried']);
 });
 
-test('a symptom that does not repeat leaves time to confirm the other suspects', async () => {
+test('when time is short, a symptom that does not recur is retried only once, so that others can be confirmed', async () => {
   const runs = [missing('Secret x'), missing('Secret y'), {}, missing('Secret y')];
   const options = {
     // After both trials have run, raise the estimate so that the remaining budget is tight.
@@ -169,7 +169,7 @@ test('a symptom that does not repeat leaves time to confirm the other suspects',
   assert.deepEqual(results, ['not-repeated', 'finding']);
 });
 
-test('a repeat that only shows a lesser symptom does not hide the main one', async () => {
+test('a serious symptom is still reported if the repeated trial only shows a minor one', async () => {
   const flap = { type: 'condition', object: 'Queue q', message: 'A condition flapped.' } as const;
   const both = { symptoms: [flap, ...(missing('Secret x').symptoms ?? [])] };
   const objectsOf = (found: readonly Finding[]) =>
@@ -217,7 +217,7 @@ test('the report never counts a trial without a verdict as passed, and says what
   );
 });
 
-test('an intermittent symptom keeps the evidence of the run that showed it, and is counted in the first line', async () => {
+test("an intermittent symptom is reported with the evidence from its run, and is counted in the report's summary line", async () => {
   const report = await searched([A, B, C], [{}, missing('Secret x'), missing('Secret x')]);
   assert.match(
     reportText(report),
@@ -259,7 +259,7 @@ test('a replay runs several times, and fails if any attempt fails', async () => 
   );
 });
 
-test('an accepted finding is recognized at another fault and object, but does not hide a new symptom', async () => {
+test('an accepted finding also matches under a different fault and object name, but does not hide a new symptom', async () => {
   const bug = missing('Secret one-ca');
   const accepted = `${acceptText((await searched([A], [bug, bug])).findings[0] as Finding)}\r\nextra Pod fixed\r\n`;
   const worse = missing('Secret one-ca', 'Secret one-key');
@@ -272,7 +272,7 @@ test('an accepted finding is recognized at another fault and object, but does no
   assert.match(reportText(report), /1 trial with accepted findings\./);
 });
 
-test('an accepted symptom hides neither an intermittent one nor a violated invariant in the same trial', async () => {
+test('accepting a symptom does not hide an intermittent symptom or an invariant violation in the same trial', async () => {
   const [known, accepted] = [missing('Secret x'), 'missing Secret x'];
   const once = await searched([A], [missing('Secret x', 'Secret y'), known, known, known], { accepted });
   assert.deepEqual(
@@ -295,7 +295,7 @@ test('accepting one panic of the operator does not accept another', async () => 
   assert.deepEqual((await searched([A, B], runs, { accepted })).results, ['accepted', 'finding']);
 });
 
-test('a difference only in the text of a status message is a note', async () => {
+test('a trial passes with a note if only the text of a status message differs', async () => {
   const field = (name: string, actual: string) => ({
     symptoms: [
       {

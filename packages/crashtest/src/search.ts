@@ -79,7 +79,7 @@ export class Search {
     this.#signal.throwIfAborted();
   }
 
-  /** Runs the only fault several times. One failure is enough, because the finding has been confirmed before. */
+  /** Repeats the trial that is being replayed. One failure is enough, because an earlier run already confirmed the finding. */
   async replay(attempts: number): Promise<void> {
     const { sessions, budget } = this.#options;
     const [session] = sessions;

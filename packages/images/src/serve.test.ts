@@ -38,7 +38,7 @@ suite('image server', () => {
     assert.equal(await (await get(`/v1/images/save?name=${NAME}`)).text(), 'the archive');
   });
 
-  test('serves the toolbox without storing it, with an id that matches any copy on a node', async () => {
+  test('reports the id "any" for the toolbox image, so that a node can use whichever copy it already has', async () => {
     assert.deepEqual(await (await get(`/v1/images/inspect?name=${TOOLBOX_IMAGE}`)).json(), { id: 'any' });
   });
 

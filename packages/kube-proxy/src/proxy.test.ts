@@ -78,7 +78,7 @@ suite('proxy', () => {
     stop.abort();
   });
 
-  test("the writes that changed a Service's rules are reported in a batch, until the API server rejects a report", async () => {
+  test("the proxy reports which API writes changed a Service's rules, and stops reporting once a report is rejected", async () => {
     const { clock, client, reports, stop } = await setUp();
     const ref = { namespace: 'default', name: 'web' };
     const made = [

@@ -43,7 +43,7 @@ staticPodPath: /manifests
   assert.deepEqual(ignored, ['cgroupDriver']);
 });
 
-test('a file without a kind uses flag names as keys, and other kinds and disabled token authentication are rejected', () => {
+test('a config file without a kind uses flag names as keys, and a wrong kind or disabled webhook authentication is rejected', () => {
   assert.deepEqual(readKubeletConfig('max-pods: 5\r\n').values, { 'max-pods': 5 });
   assert.throws(() => readKubeletConfig('kind: Pod'), /its kind is "Pod", not KubeletConfiguration/);
   assert.throws(

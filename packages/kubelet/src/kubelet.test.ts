@@ -71,7 +71,7 @@ test('without its CNI plugin a node is NotReady, and starts only pods on the hos
   await isPhase(started, 'web', 'Running');
 });
 
-test('a Node waits for an external cloud provider, and keeps the addresses that it sets', async () => {
+test("with --cloud-provider=external, the Node is tainted as uninitialized and keeps the provider's addresses", async () => {
   const { client } = await start({ flags: { 'cloud-provider': 'external' } });
   const node = await eventually('the Node', () => client.find(Node, NODE_NAME));
   assert.deepEqual(node.spec.taints, [
@@ -372,7 +372,7 @@ test('30 pods start concurrently while the lease keeps being renewed', async () 
   assert.equal(ips.size, 30);
 });
 
-test('a hollow node without files or progress updates runs pods, and still reports why one cannot start', async () => {
+test('with --hollow-pod-files and --hollow-progress off, pods still run, and start failures are still reported', async () => {
   const test = await start({ flags: { 'hollow-pod-files': false, 'hollow-progress': false } });
   const token = { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
   const volumeMounts = [{ name: 'token', mountPath: '/token', subPath: 'token' }];

@@ -15,7 +15,7 @@ test('a user namespace is detected from its id map, and a missing map means none
   assert.deepEqual(found, [false, true, false]);
 });
 
-test("only the host's root may give containers a lower OOM score than its own", async () => {
+test("containers can get a lower OOM score than the kubelet only if the kubelet runs as the host's root", async () => {
   assert.equal(await lowestOomScore(proc(HOST)), -1000);
   assert.equal(await lowestOomScore(proc(HOST, '00000000a82435fb', '0')), 0);
   assert.equal(await lowestOomScore(proc(ROOTLESS)), 200);

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 
-test('Ctrl+C does not reach a program while children are shielded', async () => {
+test('Ctrl+C does not reach child processes while shieldChildren is active', async () => {
   // As a terminal does, the program signals the whole process group of its parent.
   const script = `
     import { shieldChildren, tryRun } from ${JSON.stringify(import.meta.resolve('./run.ts'))};

@@ -232,7 +232,7 @@ test("LEARN-5 a lesson's text cannot add control characters or lines to the cons
   );
 });
 
-test('a page waits for a background script whose last step waits for pods, but not for one that may never exit', () => {
+test('a background script is expected to exit if it ends by waiting for pods, but not if it ends with a port-forward', () => {
   const ends = (script: string) =>
     endsByItself(readLesson(write({ 'course/index.json': {}, 'course/s': script })), 's');
   assert.ok(endsByItself(readLesson(foldersNamed('volumes')[0] ?? ''), 'setup.sh'));
@@ -240,7 +240,7 @@ test('a page waits for a background script whose last step waits for pods, but n
   assert.ok(!ends('kubectl wait --for=condition=Ready pod/a\nkubectl port-forward a 80'));
 });
 
-test('links embed their lines, images only come from files, and no link can run a script', () => {
+test('links to source code embed the linked lines, only local images are embedded, and javascript: links are removed', () => {
   const text =
     '[a](../../x.ts#two) [b](../../x.ts#L1) [c](../../x.ts#none) [d](javascript:x) ![e](p.png) ![f](https://example.com/f.png)';
   const course = write({

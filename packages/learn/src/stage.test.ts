@@ -19,11 +19,11 @@ async function failures(
   return all;
 }
 
-test('the wait for a foreground script is limited after the background script has failed', async (t) => {
+test('if the background script fails, the lesson stops waiting for the foreground script after a timeout', async (t) => {
   assert.deepEqual(await failures(t, Promise.resolve(['failed']), endless), ['failed', 'given up']);
 });
 
-test('a foreground script is waited for when the background script has succeeded', async (t) => {
+test('if the background script succeeds, the lesson waits for the foreground script to finish', async (t) => {
   assert.deepEqual(await failures(t, Promise.resolve([]), delay(50, ['late'])), ['late']);
 });
 

@@ -39,7 +39,7 @@ test('OpenSSL reads the requested fields from a certificate', async () => {
   );
 });
 
-test('a certificate has the same issuer and extensions, byte for byte, as one that the library signs', async () => {
+test('issueCertificate encodes the issuer, subject and extensions byte for byte like the X.509 library', async () => {
   const names = { commonName: 'node', dnsNames: ['node'], ipAddresses: ['10.0.0.1', 'fd00::1'] };
   const { request } = await createCertificateRequest(names);
   const wanted = { usages: ['digital signature', 'server auth'], validMs: 1000, nowMs: NOW_MS };

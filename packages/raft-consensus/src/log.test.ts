@@ -73,7 +73,7 @@ test('RAFT-6 committed entries are delivered once, in order and in batches', () 
   assert.throws(() => log.compact(3), /RAFT-6/);
 });
 
-test('RAFT-8 if the log is truncated during a write, the write only acknowledges the remaining entries', () => {
+test('RAFT-8 entries that are truncated while they are being written do not count as stable when the write completes', () => {
   const log = logOf([1]);
   log.append([entryOf(2, 1), entryOf(3, 1)]);
   const old = log.takeUnwritten().write;

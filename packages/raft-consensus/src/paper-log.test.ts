@@ -344,7 +344,7 @@ test('RAFT-5 a stored commit beyond the stored log is rejected', () => {
   assert.throws(() => new SingleMember({ logTerms: [1], hardState: { commit: 2 } }), /RAFT-5/);
 });
 
-test('if a torn write left entries without their term, the member has not voted in that term', () => {
+test('if the log has a newer term than the hard state after a torn write, the member adopts that term without a vote', () => {
   const lone = new SingleMember({ logTerms: [1, 3], hardState: { term: 2, vote: '2' } });
   assert.deepEqual([lone.raft.status().term, lone.raft.status().vote], [3, undefined]);
 });

@@ -105,7 +105,7 @@ test('a call to a stopped server fails as unsent, and the next call succeeds onc
   assert.ok(channel.isReady);
 });
 
-test('calls that fail as unsent while the server is starting are not sent when it is ready', async (t) => {
+test('calls that were reported as unsent while the server was starting are not sent later, once it is ready', async (t) => {
   const { port, events } = await ownServer(t);
   const held: Socket[] = [];
   const gate = createServer((socket) => held.push(socket.on('error', () => undefined)));
@@ -130,7 +130,7 @@ test('calls that fail as unsent while the server is starting are not sent when i
   assert.deepEqual(events, []);
 });
 
-test("a call is unsent if its deadline passes before the server's handshake", async (t) => {
+test('a call is reported as unsent if its deadline passes before the server completes the handshake', async (t) => {
   const mute = createServer((socket) => socket.on('error', () => undefined).resume());
   await once(mute.listen(0, '127.0.0.1'), 'listening');
   t.after(() => mute.close());

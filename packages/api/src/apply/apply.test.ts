@@ -130,7 +130,7 @@ describe('server-side apply', () => {
     assert.deepEqual(withoutOwners(without), web({ ...containers({ name: 'b', image: '2' }), replicas: 1 }));
   });
 
-  test('API-4 keeps an element while another manager owns something in it', () => {
+  test('API-4 keeps a list element that is no longer applied if another manager owns one of its fields', () => {
     const one = apply(undefined, web(containers({ name: 'a', image: '1' })), 'one');
     const both = apply(one, web(containers({ name: 'a', env: [{ name: 'X', value: 'y' }] })), 'two');
     const left = apply(both, web({ replicas: 1 }), 'one');

@@ -64,7 +64,7 @@ describe('protobuf bodies recorded from kubectl 1.33', () => {
 });
 
 describe('JSON bodies', () => {
-  test('are decoded with the type first, zero values dropped, and canonical quantities and times', () => {
+  test('are normalized: apiVersion and kind come first, zero values are dropped, and quantities and times are canonical', () => {
     const { object, unknown } = decodeObject(
       bytes({
         metadata: { name: 'p', creationTimestamp: null, labels: {} },

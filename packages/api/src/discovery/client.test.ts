@@ -23,7 +23,7 @@ const names = (found: readonly { apiVersion: string; resource: string }[]) =>
   found.map(({ apiVersion, resource }) => `${apiVersion} ${resource}`);
 
 describe('discoverResources', () => {
-  it("takes each resource from the preferred version, or else from the first one in the server's order", async () => {
+  it("uses each resource's preferred version, or else the first version in the server's list that has the resource", async () => {
     const { resources, allVersions, failures } = await discoverFrom({
       '/apis/a.io/v2': list('both', 'others'),
       '/apis/a.io/v1': list('both'),

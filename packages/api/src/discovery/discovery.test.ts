@@ -58,7 +58,7 @@ describe('aggregated discovery', () => {
     );
   });
 
-  test('the category all has the same ten resources as upstream', () => {
+  test('the "all" category has the same ten resources as upstream', () => {
     const all = [...entriesOf('core'), ...entriesOf('apis')].filter((e) => e.categories?.includes('all'));
     assert.deepEqual(all.map((e) => e.resource).sort(), [
       'cronjobs',

@@ -16,7 +16,7 @@ const container = (cpu?: string, more: Partial<Container> = {}): Container => ({
 });
 const pod = (spec: Partial<PodSpec>) => ({ spec: { containers: [], ...spec } });
 
-test("RES-1 a pod's request covers its peak during both initialization and running", () => {
+test("RES-1 a pod's effective request is the larger of what its init phase and its running containers need", () => {
   const sidecar = container('200m', { restartPolicy: 'Always' });
   const cases: [name: string, spec: Partial<PodSpec>, cpuMillis: number][] = [
     ['containers add up', { containers: [container('100m'), container('1')] }, 1100],

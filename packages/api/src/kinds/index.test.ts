@@ -5,7 +5,7 @@ import * as builtIn from './built-in.ts';
 import { clientRulesOf } from './client-rules.ts';
 import { rulesOf } from './index.ts';
 
-test('every version of every resource has the rules of a built-in kind', () => {
+test('every resource version uses one of the rule sets that are defined for built-in kinds', () => {
   const listed = new Set<unknown>(Object.values(builtIn));
   assert.deepEqual(
     everyResource.filter(({ rules }) => !listed.has(rules)),

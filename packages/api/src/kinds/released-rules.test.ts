@@ -19,7 +19,7 @@ const rules: ReleasedRules = {
 };
 const things = { group: 'example.com', resource: 'things', namespaced: false, hasStatus: true, rules };
 
-test('rules in the deprecated form replace the common steps, also for subresources', () => {
+test('rules in the deprecated ReleasedRules format replace the default create, update and validation logic', () => {
   const [created, updated, reported] = [thing(), thing(), thing()];
   server.prepareForCreate(things, created);
   server.prepareForUpdate(things, updated, created);

@@ -111,7 +111,7 @@ const FIELD = /(?:readonly )?(?:'([^']+)'|"([^"]+)"|([$\w]+))\??:/.source;
 const COMMENT = /\/\*\*([\s\S]*?)\*\/\s*/.source;
 const COMMENTED = new RegExp(`${COMMENT}(?:${TYPE}|${FIELD})|^${TYPE}`, 'gm');
 
-/** The doc comments of a declaration file by `Interface` or `Interface.field`. An interface without one has an empty text. */
+/** Returns a declaration file's doc comments, keyed by `Interface` or `Interface.field`. An undocumented interface maps to ''. */
 export function commentsIn(source: string): Map<string, string> {
   const comments = new Map<string, string>();
   let current = '';

@@ -23,7 +23,7 @@ describe('the OpenAPI v2 document', () => {
     assert.doesNotMatch(text, /"(oneOf|allOf)":\[|#\/components/);
   });
 
-  test('has descriptions next to plain references, and quantities as strings', () => {
+  test('puts descriptions directly next to $ref, and declares Quantity as a string', () => {
     const spec = document.definitions['io.k8s.api.core.v1.Pod']?.properties?.['spec'];
     assert.equal(spec?.$ref, '#/definitions/io.k8s.api.core.v1.PodSpec');
     assert.ok('description' in spec);

@@ -117,7 +117,7 @@ test("a job's managedBy and restart policy are validated", () => {
   assert.match(job({ podFailurePolicy }, 'OnFailure'), /only "Never" is supported when podFailurePolicy is/);
 });
 
-test("a time zone in a CronJob's schedule is only accepted if the stored schedule has one", () => {
+test("TZ= in a CronJob's schedule is rejected, unless the stored schedule already uses it", () => {
   const cron = (schedule: string, timeZone?: string) => ({
     spec: { schedule, timeZone, jobTemplate: { spec: { template: template({ restartPolicy: 'Never' }) } } },
   });

@@ -163,7 +163,7 @@ test('only scheduled, non-terminal pods get a grace period', () => {
   assert.equal(gracePeriodOf(configMaps, object({}), 5), 0);
 });
 
-test('DEL-1 the first delete marks a pod, and a second can only shorten its grace period', () => {
+test("DEL-1 the first delete sets a pod's deletionTimestamp, and a second can only shorten the grace period", () => {
   const first = planDeletion(pods, pod({}, { generation: 1 }), {}, NOW);
   assert(first.action === 'mark');
   assert.equal(first.object.metadata.deletionTimestamp, '2026-01-31T09:00:30Z');
@@ -274,7 +274,7 @@ test('a service account only keeps the names of its secrets', () => {
   assert.deepEqual((account as object as ServiceAccount).secrets, [{ name: 'a' }]);
 });
 
-test('extension kinds use the common steps: clients cannot set the generation, nor change owners through /status', () => {
+test("clients cannot set the generation of a CRD or APIService, or change an APIService's owners through /status", () => {
   const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'n', uid: 'o' };
   for (const [group, resource, generation, owners] of [
     ['apiextensions.k8s.io', 'customresourcedefinitions', 1, [owner]],

@@ -478,7 +478,7 @@ test('a pod shows the failure of one container rather than the completion of ano
   assert.equal(row('pods', '', fields([ended('Completed', 0), running()]))['Status'], 'NotReady');
 });
 
-test('cells show default classes, sources and missing values as upstream does', () => {
+test("cells such as the default class marker, an event's source and a missing capacity are formatted like upstream's", () => {
   const isDefault = { annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' } };
   const nodeInfo = { kernelVersion: '6.1', architecture: 'arm64' };
   const ingress = [{ ip: '10.0.0.2' }, { ip: '10.0.0.1' }, { ip: '10.0.0.2' }];

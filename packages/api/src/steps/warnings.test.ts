@@ -91,7 +91,7 @@ test('warns about deprecated fields that have no effect', () => {
   assert.deepEqual(warnings('pods', pod, pod), [], 'updates of pods come from controllers and kubelets');
 });
 
-test('warns about a workload only when its spec changes', () => {
+test('an update of a workload repeats the warnings only if it changes the spec', () => {
   const template = {
     spec: { containers: [container('a')], imagePullSecrets: [{ name: 's' }, { name: 's' }] },
   };

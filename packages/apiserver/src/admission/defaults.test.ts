@@ -23,7 +23,7 @@ suite('default admission plugins', () => {
   });
   after(() => api.stop());
 
-  test('a claim without a class gets the default storage class; an empty name stays empty', async () => {
+  test('a claim without storageClassName gets the default class, but an explicit empty string is kept', async () => {
     await api.make('/apis/storage.k8s.io/v1/storageclasses', storageClass('fast'));
     const given = await api.make(`${NS}/persistentvolumeclaims`, claim('given'));
     assert.equal(given.spec.storageClassName, 'fast');

@@ -47,7 +47,7 @@ test('QUOTA-1 concurrent creates on two API servers never exceed the quota', asy
   );
 });
 
-test('a quota applies its scopes, requires the resources that it tracks, and does not charge rejected or dry-run writes', async (t) => {
+test('a quota requires pods to specify the resources that it limits, and does not count rejected or dry-run writes', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   await api.namespace('team');
@@ -106,7 +106,7 @@ test('an update that moves a pod into a scope is charged', async (t) => {
   assert.match((await limit('b', 60)).json.message, /exceeded quota: terminating/);
 });
 
-test('a write waits for the status of a new or changed quota, but only once if there is no controller', async (t) => {
+test('a write waits for the status of a new or changed quota, and after one timeout later writes do not wait', async (t) => {
   let sleeps = 0;
   let aheadMs = 0;
   const api = await Harness.start({

@@ -242,7 +242,7 @@ test('impersonation needs permission, and gives exactly the requested identity',
   assert.equal((await api.ask('GET /api/v1/secrets', { headers })).code, 403);
 });
 
-test('S3 a legacy token is valid while its Secret contains it, and only for the API server', async () => {
+test("S3 a legacy token is valid only while its Secret contains it, and only for the API server's audience", async () => {
   const { metadata } = await api.make('/api/v1/namespaces/ns/serviceaccounts', { metadata: { name: 'old' } });
   const claim = 'kubernetes.io/serviceaccount';
   const { createPrivateKey } = await import('node:crypto');

@@ -6,7 +6,7 @@ import { CacheEntry, encodeForStore } from './entry.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('a cache entry returns any object correctly, with and without managed fields', () => {
+test('a cache entry can return an arbitrary object both with and without its managedFields', () => {
   const word = fc.oneof(
     fc.string(),
     fc.constantFrom('"managedFields":[', '\\', '"}]', '{[', ',"managedFields":[{}]'),

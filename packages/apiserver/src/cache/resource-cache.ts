@@ -245,7 +245,7 @@ export class ResourceCache {
     return topics;
   }
 
-  /** Returns the topics that the key had. */
+  /** Returns the index values (topics) under which the key was indexed. */
   #removeFromIndexes(key: string): readonly string[] {
     const topics = this.#topicsByKey.get(key) ?? [];
     this.#topicsByKey.delete(key);

@@ -128,7 +128,7 @@ suite('custom resources', () => {
     );
   });
 
-  test('finalizers need no domain and no path, unlike those of built-in kinds', async () => {
+  test("a custom resource's finalizer names need no domain or path, unlike those of built-in kinds", async () => {
     const finalizers = ['resources-finalizer.example.com', 'cleanup'];
     const object = { ...tab('kept'), metadata: { name: 'kept', finalizers } };
     const made = await api.ask(`POST ${TABS}`, { body: object });

@@ -271,7 +271,7 @@ for (const [title, path, code, message] of REFUSED) {
   });
 }
 
-test("the API server handles port forwarding to a component's pod itself, and reports a missing address", async () => {
+test('the API server itself handles port-forward to a pod that represents a component, and reports if it has no address', async () => {
   const pods = '/api/v1/namespaces/ns/pods';
   await api.make(pods, pod('member', { nodeName: 'control-plane', schedulerName: MEMBERS_SCHEDULER }));
   const url = `wss://127.0.0.1:${port}${pods}/member/portforward?ports=10259`;

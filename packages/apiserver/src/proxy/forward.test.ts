@@ -101,7 +101,7 @@ const LINKS: [string, string][] = [
   ['<p title="/x">a < b</p>', '<p title="/x">a < b</p>'],
 ];
 for (const [html, want] of LINKS) {
-  test(`links in ${html}`, async () => {
+  test(`links are rewritten to the proxy path where needed in ${html}`, async () => {
     assert.equal(rewriteLinks(html, '/p', 'lab'), want);
     // The result must not depend on how the page is split.
     assert.equal(

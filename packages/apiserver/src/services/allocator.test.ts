@@ -122,7 +122,7 @@ test('a dry run allocates nothing, but reports addresses that are already alloca
   assert.match(late.json.message, /provided IP is already allocated/);
 });
 
-test('a range allocates its upper band first, then the rest, and never its first or last address', () => {
+test('an IP range allocates each of its addresses once, except the network and broadcast addresses', () => {
   const range = new IpRange('192.168.0.0/27');
   const taken = new Set<string>();
   for (let i = 0; i < 30; i++)

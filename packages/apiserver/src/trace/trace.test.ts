@@ -32,7 +32,7 @@ suite("the API server's trace ring", () => {
     return (await read(cursor)).steps;
   }
 
-  test('each write is recorded with its revision, user and note, and requests that store nothing are not', async () => {
+  test('each stored write is traced with its revision, user and trace note, but dry runs and no-op writes are not', async () => {
     const versions: number[] = [];
     const steps = await stepsOf(async () => {
       const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name: 'n', uid: 'owner' }];
@@ -174,7 +174,7 @@ suite("the API server's trace ring", () => {
     assert.equal((await api.ask('GET /debug/traces', { as: 'system:kube-proxy' })).code, 403);
   });
 
-  test('a custom resource change is recorded once for each client that receives it', async () => {
+  test('the delivery of a custom resource change is traced once per client, even if the client has several watches', async () => {
     const versions = [
       { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
     ];
@@ -206,7 +206,7 @@ suite("the API server's trace ring", () => {
   });
 });
 
-test('TRACE-1 a full ring drops its oldest steps, and a cursor from another ring gets all remaining steps', () => {
+test('TRACE-1 a full ring buffer drops its oldest steps, and a cursor from another buffer returns all remaining steps', () => {
   const ring = new TraceRing('now');
   const step = {
     verb: 'create',
@@ -224,7 +224,7 @@ test('TRACE-1 a full ring drops its oldest steps, and a cursor from another ring
   assert.deepEqual(ring.since(cursor).steps, []);
 });
 
-test('TRACE-2 any JSON is either parsed to a note within the limits or ignored', () => {
+test('TRACE-2 arbitrary JSON is either parsed into a trace note that respects the size limits, or ignored', () => {
   const some = fc.oneof(fc.jsonValue(), fc.integer(), fc.string({ size: 'large' }));
   const item = fc.oneof(
     some,

@@ -24,7 +24,7 @@ async function gaps(line: string, body: object, type?: string, server = api): Pr
 const dryRun = (path: string, rest: object, server = api) =>
   gaps(`POST ${path}?dryRun=All`, { metadata: { name: 'a' }, ...rest }, undefined, server);
 
-test('a warning names the field, the condition and what happens instead', async () => {
+test('the warning for an unimplemented field names the field, the unsupported case and the actual behaviour', async () => {
   const body = { metadata: { name: 'a' }, spec: { containers, volumes: [{ name: 'a' }, hugePages] } };
   deepEqual((await api.ask(`POST ${PODS}?dryRun=All`, { body })).warnings, [
     'spec.volumes[1].emptyDir.medium: kubelab does not implement this field for huge pages; ' +
@@ -45,7 +45,7 @@ test('defaults, supported values and empty values do not cause warnings', async 
   deepEqual(await dryRun(groups, { spec: { schedulingPolicy: { basic: {} } } }), []);
 });
 
-test('there is no warning for a field that some nodes support, or that was dropped', async () => {
+test('there is no warning for a field that some nodes support, or for one that the server has dropped', async () => {
   const securityContext = { seLinuxOptions: { level: 's0' } };
   const lifecycle = { stopSignal: 'SIGINT' };
   const spec = { os: { name: 'linux' }, securityContext, containers: [{ ...containers[0], lifecycle }] };

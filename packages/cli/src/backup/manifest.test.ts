@@ -71,7 +71,7 @@ suite('objects as manifests for another cluster', () => {
     assert.deepEqual(portable(own, LAB), manifest('Service', { spec }, 'example.com/v1'));
   });
 
-  test("an Ingress loses the lab's class, and modified default objects are exported", () => {
+  test("the lab's ingressClassName is removed from an Ingress, and default objects are exported only if modified", () => {
     const classOf = (ingressClassName: string) =>
       portable(manifest('Ingress', { spec: { ingressClassName } }, 'networking.k8s.io/v1'), LAB).spec;
     assert.deepEqual([classOf('kubelab'), classOf('nginx')], [{}, { ingressClassName: 'nginx' }]);

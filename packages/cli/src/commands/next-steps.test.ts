@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { cniNextSteps } from './next-steps.ts';
 
-test("a lab without a CNI plugin names Calico's pool for each IP family", () => {
+test("the next steps for a lab without a CNI plugin show Calico's IP pool setting for each IP family", () => {
   const lines = cniNextSteps({ clusterCidr: '10.244.0.0/16,fd00::/56' } as LabPlan, ['node-1'], 'kubectl');
   assert.match(
     lines.join('\n'),

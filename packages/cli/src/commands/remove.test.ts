@@ -36,7 +36,7 @@ async function cluster(phase: string, spec: object, hasPod = false): Promise<Fak
 const claimCount = async (client: FakeKubeClient) => (await client.list(PersistentVolumeClaim)).items.length;
 
 suite('removing a node with local volumes', () => {
-  test('is rejected even if a volume has no claim, however the volume selects its node', async () => {
+  test("is rejected if a volume's data is only on that node, even if the volume is unclaimed or is a hostPath", async () => {
     const retained = { ...ON_NODE, persistentVolumeReclaimPolicy: 'Retain' };
     for (const [client, name] of [
       [await cluster('Released', retained), 'volume pv'],

@@ -65,7 +65,7 @@ suite('kubeadm patches', () => {
     }
   });
 
-  test('only the first control-plane node uses InitConfiguration and sets the shared documents', async () => {
+  test('InitConfiguration and cluster-wide patches are taken only from the first control-plane node', async () => {
     const labelled = (kind: string, label: string) =>
       `{kind: ${kind}Configuration, nodeRegistration: {kubeletExtraArgs: {node-labels: ${label}=x}}}`;
     const own = (pods: number) => [
@@ -117,7 +117,7 @@ suite('kubeadm patches', () => {
     assert.deepEqual([proxyMode, ipvsScheduler, notices], ['ipvs', 'lc', []]);
   });
 
-  test('log limits, an external cloud provider, search domains and unsynced writes become flags', async () => {
+  test('the settings for container log limits, cloud-provider, dnsSearch and unsafe-no-fsync are converted to flags', async () => {
     const { nodes, extraArgs, notices } = await read({
       networking: { dnsSearch: [] },
       kubeadmConfigPatches: [
@@ -263,7 +263,7 @@ suite('other settings of kind files', () => {
       assert.throws(() => readToml(text), /^Error: expected/);
   });
 
-  test('a cluster outside Docker reports the URLs that name containers', async () => {
+  test('without the docker driver, URLs whose host is a container name cause a notice', async () => {
     const config = await read({
       containerdConfigPatches: [
         '[plugins.cri.registry.mirrors."localhost:5000"]\nendpoint = ["http://registry:5000", "https://a.test"]',
@@ -368,7 +368,7 @@ suite('other settings of kind files', () => {
     assert.equal(await noticeCount('/proc', 'docker'), 0);
   });
 
-  test('many ports without a listenAddress get one warning', async () => {
+  test('many port mappings without a listenAddress cause a single combined warning', async () => {
     const extraPortMappings = Array.from({ length: 100 }, (_, index) => ({ containerPort: 30_000 + index }));
     const notices: string[] = [];
     withinDriverLimits(await read({ nodes: [{ extraPortMappings }] }), describeDriver('netns'), (notice) =>

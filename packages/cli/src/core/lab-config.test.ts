@@ -178,7 +178,7 @@ suite("k3d's configuration files", () => {
     ]);
   });
 
-  test('ranges select nodes, a port maps to one of them, and ignored settings are reported', () => {
+  test('k3d node filters accept ranges, a port is mapped to only one matching node, and ignored settings are reported', () => {
     const { nodes = [], notices } = read(`
       kind: Simple
       agents: 3

@@ -21,7 +21,7 @@ function unit(name: string, state: Partial<typeof RUNNING> = {}, ...log: string[
 const explain = (kubelet: string, containerd = unit('containerd')) =>
   explainUnits('node-2', kubelet + containerd);
 
-test('a stopped kubelet is named with the commands that start it and show its log', () => {
+test('the explanation for a stopped kubelet includes the commands to start it and to show its log', () => {
   const stopped = explain(unit('kubelet', STOPPED));
   assert.equal(stopped?.answer, 'The kubelet on node node-2 is stopped.');
   assert.match(
@@ -51,7 +51,7 @@ test("a crash-looping kubelet is explained by its own error, not by systemd's la
   }
 });
 
-test('a stopped runtime is the cause of a crash-looping kubelet', () => {
+test('if the container runtime is stopped, it is reported as the cause of a crash-looping kubelet', () => {
   const found = explain(unit('kubelet', CRASHING), unit('containerd', STOPPED));
   assert.deepEqual([found?.cause, found?.answer], ['runtime', 'containerd on node node-2 is stopped.']);
 });

@@ -7,7 +7,7 @@ interface Body {
   resourceSpans: { resource: { attributes: object[] }; scopeSpans: { spans: Record<string, unknown>[] }[] }[];
 }
 
-test('each actor is a service, and spans have hexadecimal ids, parents, nanoseconds and errors', () => {
+test('the OTLP export has one service per actor, and spans have hex IDs, parent IDs, nanosecond times and errors', () => {
   const times = { startMs: 1_790_000_000_123.4, endMs: 1_790_000_000_125 };
   const root: Span = {
     id: '7',

@@ -6,7 +6,7 @@ import { expectsDocker, realNodesAdvice, reasonAgainstDocker, requireFeatures } 
 const NO_TOOL: Gap = { feature: 'nftables', why: 'nft is not installed' };
 const NO_CGROUPS: Gap = { feature: 'cgroups', why: '/sys/fs/cgroup is not writable' };
 
-test('the Docker driver is skipped only for missing features that its nodes would also lack and cannot work around', () => {
+test('a missing host feature rules out the Docker driver only if Docker nodes also lack it and have no workaround', () => {
   assert.equal(reasonAgainstDocker([BRIDGE_GAP, NO_TOOL]), undefined);
   assert.match(reasonAgainstDocker([BRIDGE_GAP, controllerGap('memory')]) ?? '', /memory cgroup controller/);
 });
@@ -19,14 +19,14 @@ test('a setting that needs a missing feature is rejected with the reason', () =>
   );
 });
 
-test('an engine that is configured, starting or denied is expected to work, even in a restricted container', () => {
+test('Docker is expected if DOCKER_HOST is set, or if the daemon is starting or denies access', () => {
   assert.equal(expectsDocker({ state: 'stopped' }, 'tcp://docker.test:2375'), true);
   for (const state of ['waking', 'denied'] as const) assert.equal(expectsDocker({ state }, undefined), true);
   for (const state of ['absent', 'stopped'] as const) assert.equal(expectsDocker({ state }, ''), false);
   assert.match(realNodesAdvice({ mend: 'start it' }, { isRestricted: true }), /Docker.*start it.*privileged/);
 });
 
-test('a plan records the missing features of this machine instead of those of another machine', () => {
+test('the missing features recorded in a plan are replaced with those of the current machine', () => {
   assert.deepEqual(withGaps({ gaps: [NO_TOOL] }, []), {});
   assert.deepEqual(withGaps({ gaps: [NO_TOOL] }, [NO_CGROUPS]), { gaps: [NO_CGROUPS] });
 });

@@ -9,7 +9,7 @@ import { MODULES } from './core/facts.ts';
 import { engineKernel, missingModules, ownKernel } from './kernel.ts';
 import { answers, GIB, MAC } from './testing/machines.ts';
 
-test('reads the facts of this kernel, and the free space for a folder that does not exist yet', {
+test("reads the host's memory, cgroup version and inotify limit, and the free space for a folder that does not exist yet", {
   skip: process.platform !== 'linux',
 }, async () => {
   const kernel = await ownKernel(join(tmpdir(), 'not yet', 'there'), release());
@@ -19,7 +19,7 @@ test('reads the facts of this kernel, and the free space for a folder that does 
   assert.ok((kernel.inotifyWatches ?? 0) > 0);
 });
 
-test('without an image, the facts about a virtual machine come from docker info', async (t) => {
+test("if no image is available, a VM's memory and cgroup settings are taken from docker info", async (t) => {
   onlyPrograms(t, { docker: '[ "$1" = images ]' });
   const engine = readEngine(answers({ MemTotal: 2 * GIB, MemoryLimit: false }), MAC);
   assert.equal(engine.state, 'running');
@@ -30,7 +30,7 @@ test('without an image, the facts about a virtual machine come from docker info'
   });
 });
 
-test('a module may be built in or installed, and none is reported missing without the module lists', async (t) => {
+test('finds built-in and installed modules, and skips the check without the module lists', async (t) => {
   const folder = onlyPrograms(t, {});
   assert.equal(await missingModules(folder), undefined);
   const installed = MODULES.filter((name) => name !== 'overlay' && name !== 'veth');

@@ -55,7 +55,7 @@ test('KIND-1: a lab that kind did not create is neither listed nor deleted', asy
   assert.ok(await folder.isLab());
 });
 
-test("load asks the cluster's own engine for an image", async (t) => {
+test('kind load looks for an image in the Docker engine that runs the cluster', async (t) => {
   const { folder } = await writeLab('kind-dev', 'dev', 'docker');
   await mkdir(folder.data(''), { recursive: true });
   await writeFile(folder.data('engine-endpoint'), 'unix:///rootless.sock');
@@ -69,7 +69,7 @@ test("load asks the cluster's own engine for an image", async (t) => {
 });
 
 suite("a cluster in the user's kubeconfig", () => {
-  test('it is added to --kubeconfig, or else the first existing file in $KUBECONFIG, or else the last', async () => {
+  test('the cluster is added to the --kubeconfig file, or else the first existing file in $KUBECONFIG, or else the last', async () => {
     assert.equal(kubeconfigTarget(undefined), at('.kube/config'));
     process.env.KUBECONFIG = `${at('a')}::${at('b')}:${at('c')}`;
     assert.equal(kubeconfigTarget(undefined), at('c'));

@@ -78,7 +78,7 @@ suite('editing the text of a kubeconfig', () => {
       assert.deepEqual(contextsOf(add(text)), ['kubelab-a'], text);
   });
 
-  test('a file that is not a kubeconfig is rejected by name', () => {
+  test('an invalid kubeconfig is rejected with an error that names the file', () => {
     for (const text of [
       'a: [',
       '- a',
@@ -115,7 +115,7 @@ suite("the user's kubeconfig file", () => {
     assert.deepEqual(await readdir(folder), ['config', 'config.before-kubelab', 'own', 'real']);
   });
 
-  test("is not backed up once it holds a lab's key", async () => {
+  test("is not backed up if it already contains a lab's credentials", async () => {
     await merge();
     await merge('b');
     await removeFromKubeconfig(plan);
@@ -149,7 +149,7 @@ suite("the user's kubeconfig file", () => {
     assert.equal(await readFile(path, 'utf8'), 'old new later');
   });
 
-  test("gets the lab's renewed credentials, unless its entry has another identity", async () => {
+  test("is updated with the lab's renewed credentials only if they are for the same user", async () => {
     const lab = { plan, folder: { kubeconfig: join(folder, 'own') } } as DriverLab;
     const authority = await createAuthority('ca', 0);
     const issue = async (commonName: string) => {
@@ -182,7 +182,7 @@ suite("the user's kubeconfig file", () => {
     assert.equal(await readFile(path, 'utf8'), merged.replace(oldCert, cert).replace(oldKey, key));
   });
 
-  test('is not changed if it is invalid or too large, which does not block removing another lab', async () => {
+  test('is left unchanged if it is invalid or too large, and a lab that was never merged into it can still be removed', async () => {
     await writeFile(path, 'a: [');
     await assert.rejects(merge(), new RegExp(`${path}: .* at line 1`));
     await removeFromKubeconfig(plan);

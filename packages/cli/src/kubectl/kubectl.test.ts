@@ -26,7 +26,7 @@ suite('the arguments of kubelab kubectl', () => {
     ['-- --help', '', '--help'],
     ['get --help', '', 'get --help'],
   ] as const)
-    test(`"${typed}" gives kubectl "${theirs}"`, () => {
+    test(`the arguments "${typed}" are passed to kubectl as "${theirs}"`, () => {
       const divided = splitArguments(typed.split(' '));
       assert.deepEqual([divided.own.join(' '), divided.theirs.join(' ')], [own, theirs]);
     });
@@ -120,7 +120,7 @@ suite('fetching kubectl', () => {
     ['portal', /contains no SHA-256/],
     ['to-plain', /redirects to an address without TLS/],
   ] as const)
-    test(`a download from the site "${how}" fails with the cause`, () =>
+    test(`a bad download ("${how}") fails with an error that states the cause`, () =>
       assert.rejects(download(`${secure}/${how}/kubectl`, file, {}), message));
 
   test('proxy variables work in uppercase and lowercase, and without a scheme', async () => {

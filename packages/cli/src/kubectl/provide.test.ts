@@ -47,7 +47,7 @@ async function assertVersion(path: string, version: string): Promise<void> {
 }
 
 test(
-  "the image's kubectl is cached under its own version until the user agrees to download the release",
+  'the kubectl from the image is used until the user agrees to download the matching release',
   onLinux,
   async (t) => {
     const state = await machine(t);
@@ -66,7 +66,7 @@ test("if the download fails, the image's kubectl is used", onLinux, async (t) =>
 });
 
 for (const version of ['v1.32.3', RELEASE]) {
-  test(`a kubectl ${version} that an earlier kubelab cached under the release's name is recognized`, async (t) => {
+  test(`kubectl ${version} in an older kubelab's cache is reused, and is replaced only if it is not the matching release`, async (t) => {
     const state = await machine(t);
     const legacy = join(state.folder, `kubelab/kubectl-for-${RELEASE}-${process.platform}-${process.arch}`);
     await mkdir(legacy, { recursive: true });

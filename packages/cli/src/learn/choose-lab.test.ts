@@ -47,14 +47,14 @@ test('without the docker driver, a built-in lesson that needs systemd is rejecte
   assert.equal((await labFor(builtIn('helm'), ANY)).name, 'learn');
 });
 
-test("LEARN-2 the lab with systemd runs Killercoda's scenarios, and names the other lab for a lesson that belongs there", async () => {
+test('LEARN-2 the systemd lab accepts Killercoda scenarios, and rejects a lesson meant for the "learn" lab', async () => {
   const lab = { plan: testPlan({ name: 'learn-systemd', driver: 'docker', init: 'systemd' }) } as OpenLab;
   await requireSuitable(lab, builtIn('node-not-ready'), ANY);
   await requireSuitable(lab, scenario('kubectl get pods'), ANY);
   await assert.rejects(requireSuitable(lab, builtIn('leader-dies'), ANY), /another lab, "learn"/);
 });
 
-test('commands act on the lab in which a lesson was started last', () => {
+test('commands act on the lab with the most recently started lesson', () => {
   const start = (name: string, round: string) => {
     const folder = new LabFolder(name);
     mkdirSync(folder.path, { recursive: true });

@@ -157,7 +157,7 @@ test('REC-1 a secret value cannot be recovered from the file, however its encodi
   );
 });
 
-test('the value of a Secret that is not in the history is removed too, and an unreadable Secret is reported', () => {
+test('Secret values are redacted even if the Secret is not in the recorded history, and unreadable Secrets are reported', () => {
   const later = { kind: 'Secret', data: { a: base64('hunter7') } };
   const cleaned = cleanRecording(recordingWith('', 'hunter7'), [later, undefined]);
   assert.ok(!canRecover('hunter7', fileOf(cleaned)));

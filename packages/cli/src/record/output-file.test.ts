@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseSize, requireOutputFile } from './output-file.ts';
 
-test('a size is a Kubernetes quantity or a usual file size', () => {
+test('--max-size accepts Kubernetes quantities and common file size units such as MB', () => {
   for (const text of [
     '2M',
     '2MB',
@@ -25,7 +25,7 @@ test('a size is a Kubernetes quantity or a usual file size', () => {
     assert.throws(() => parseSize(text), /--max-size/);
 });
 
-test('a directory, a subcommand and a path below a file are rejected, and nothing is created', async (t) => {
+test('an output path is rejected if it is a directory, is "start" or "stop", or has a file as its parent', async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-output-'));
   t.after(() => rm(home, { recursive: true }));
   await writeFile(join(home, 'mine'), 'mine');

@@ -40,7 +40,7 @@ test('rootful podman is used through the Docker CLI', {
   assert.match(heard.said(), /a podman engine is running/);
 });
 
-test("a user without access to the system's Docker gets their rootless engine, or an error that says what it lacks", {
+test("if access to the system Docker is denied, the user's rootless engine is used, or its missing requirement is reported", {
   skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
   const system = dockerScript({ client: 'Docker', endpoint: 'unix:///var/run/docker.sock' });

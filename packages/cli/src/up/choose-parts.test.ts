@@ -56,11 +56,11 @@ function command(plan: LabPlan, name: string): string[] {
   return memberCommand(plan, member, { config: '/config', data: '/data' });
 }
 
-test('a lab without these flags has no extra fields in its plan', async () => {
+test("without --upstream or extra component arguments, a lab's plan has no additional fields", async () => {
   assert.equal(JSON.stringify(await up([])), JSON.stringify(planLab(SMALL_LAB, allocate)));
 });
 
-test("UP-1 upstream's programs listen on the component's own address, and no flag changes that", async () => {
+test("UP-1 upstream binaries listen only on their component's address, and flags that would change it are rejected", async () => {
   const plan = await up(['--upstream=all', FROM]);
   const listening = (name: string) =>
     command(plan, name).filter((word) => /^(\/|--bind|--listen)/.test(word));
@@ -89,7 +89,7 @@ test("kubelab's components use HTTPS to reach upstream's API server, and the con
   assert.ok(command(plan, 'controller-manager-1').includes('--use-service-account-credentials=true'));
 });
 
-test("the add-ons run only with upstream's controller manager, and a lab remembers its components", async () => {
+test('the add-ons process runs only with the upstream controller manager, and a lab remembers its --upstream setting', async () => {
   const swapped = await up(['--upstream=controller-manager', FROM], { current: await up([]) });
   assert.ok(command(swapped, 'addons-1').includes('--cluster-dns-ip=10.96.0.10'));
   assert.deepEqual(await up([], { current: swapped }), swapped);
@@ -98,7 +98,7 @@ test("the add-ons run only with upstream's controller manager, and a lab remembe
   assert.equal(relocatePlan(swapped, 'restored', allocate).upstream, undefined);
 });
 
-test('a flag overrides the file and the lab\'s value, and "none" clears it', async () => {
+test('--apiserver-arg overrides the value in the configuration file, and "none" clears the saved arguments', async () => {
   const file =
     'upstream: [scheduler]\nupstreamDir: .\napiserverExtraArgs: {event-ttl: 5m, etcd-compaction-interval: 9m}';
   const plan = await up(['--apiserver-arg=event-ttl=7m'], { file });
@@ -141,7 +141,7 @@ test('an upstream API server that is too old is rejected before a lab is planned
   await assert.rejects(up(['--upstream=apiserver', `--upstream-dir=${old}`]), /1\.33, but .* 1\.34 or newer/);
 });
 
-test("a control plane in containers keeps its flags if a kind file's patches have others", async () => {
+test('an existing control plane in containers keeps its flags, even if the patches in a kind file set different ones', async () => {
   const patch = '{kind: ClusterConfiguration, apiServer: {extraArgs: {event-ttl: 5m}}}';
   const file = JSON.stringify({ kind: 'Cluster', kubeadmConfigPatches: [patch] });
   for (const argv of [[], ['--apiserver-arg=api-audiences=a']]) {

@@ -24,7 +24,7 @@ test('without ctr, nodes fall back to Docker and the reason is reported', async 
   assert.match(lines.join(), /^Runtime: docker \(containerd needs ctr /);
 });
 
-test('a lab keeps its runtime, and a plan without one means Docker', () => {
+test('an existing lab keeps its container runtime, which is Docker if its plan names none', () => {
   const ask = (runtime: string | undefined, current = old) =>
     requestOf('old', { runtime }, { notices: [] }, current);
   const old = testPlan({ name: 'old' });

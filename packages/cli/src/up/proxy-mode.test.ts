@@ -69,7 +69,7 @@ test('on a kernel without IPVS, up rejects the mode before it creates anything',
   assert.deepEqual(await readdir(home), []);
 });
 
-test("a kind file's mode is not applied to a lab that was created without one", () => {
+test('the proxy mode in a kind file is not applied to an existing lab that was created without a proxy mode', () => {
   const notices: string[] = [];
   const config = { notices: [], pathsFrom: '.', proxyMode: 'ipvs' };
   const modes = [undefined, {}].map(

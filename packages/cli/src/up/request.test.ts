@@ -17,7 +17,7 @@ async function read(text: string) {
   return readConfigFile(join(folder, 'lab.yaml'));
 }
 
-test("relative paths start at the file's folder, or at the working directory in kind's format", async () => {
+test("relative paths are resolved from the file's folder, but from the working directory for a kind file", async () => {
   const mounts = '[{hostPath: data, containerPath: /data}]';
   const pathOf = async (text: string) => (await read(text)).nodes?.[0]?.mounts?.[0]?.hostPath;
   assert.equal(await pathOf(`nodes: [{mounts: ${mounts}}]`), join(folder, 'data'));
@@ -31,7 +31,7 @@ test('if a configuration file exceeds a limit, the error names the limit', async
   await assert.rejects(read(`[&a x, ${'*a, '.repeat(1001)}]`), /lab\.yaml has more than 1000 aliases/);
 });
 
-test('a light lab is small and hollow by default, and stays light', async () => {
+test('a light lab defaults to one hollow node, and cannot be converted to a regular lab', async () => {
   const none = { notices: [] };
   const wanted = requestOf('lab', {}, await read('light: true'), undefined);
   assert.deepEqual([wanted.driver, wanted.nodes, wanted.etcd, wanted.apiservers], ['hollow', 1, 1, 1]);

@@ -31,7 +31,7 @@ function setUp(reconcile: (key: string) => Promise<Result>, workers = 1) {
   return { clock, client, stop, run, maps };
 }
 
-test('a pass runs only after the caches have synced, and again for every change', async () => {
+test('reconcile runs only after the caches have synced, and again for every change', async () => {
   const seen: [string, string | undefined][] = [];
   const { clock, client, stop, run, maps } = setUp(async (key) => {
     seen.push([key, maps.get(key)?.data?.['x']]);
@@ -50,7 +50,7 @@ test('a pass runs only after the caches have synced, and again for every change'
   await running;
 });
 
-test('a delayed key gets one pass for all changes during the delay, and does not block other keys', async () => {
+test('changes to a key during its restMs delay cause a single reconcile, and other keys are not blocked', async () => {
   const seen: string[] = [];
   const { clock, client, stop, run } = setUp(async (key) => {
     seen.push(key);

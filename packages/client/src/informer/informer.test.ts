@@ -156,7 +156,7 @@ test('informers are shared per resource and scope, support indexes, and replay o
   stop.abort();
 });
 
-test('with optionalGroups, an unserved resource outside the core group counts as empty until it is served', async () => {
+test('with optionalGroups, the informer of a non-core resource syncs as empty until the server serves that resource', async () => {
   const { clock, client, stop } = setUp();
   const deps = { clock, random: seededRandom(1), log: silentLogger };
   const informers = createInformerFactory(client, deps, { optionalGroups: true });

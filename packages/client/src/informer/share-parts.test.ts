@@ -16,7 +16,7 @@ function randomJson(random: Random, depth: number): string {
     : `{${parts.map((part) => `"${pick(KEYS)}":${part}`).join()}}`;
 }
 
-test('sharing equal parts between two objects shares all of them, and leaves the JSON of both unchanged', () => {
+test('shareParts deduplicates equal values in two objects without changing their JSON', () => {
   const random = seededRandom(1);
   for (let run = 0; run < 20_000; run++) {
     const [object, like] = [0, 1].map(() => JSON.parse(`{"x":${randomJson(random, 3)}}`)) as [

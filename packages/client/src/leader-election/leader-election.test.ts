@@ -99,7 +99,7 @@ test('a leader releases the lease on shutdown, and the other candidate takes ove
   await b.ended;
 });
 
-test('LE-3 a partitioned leader steps down before the other takes over, which happens within 4 s plus one period', async () => {
+test('LE-3 a partitioned leader steps down first, and the other candidate takes over within 4 s plus one retry period', async () => {
   const { clock, server, story, leaders, run } = setUp();
   const { line, client } = behindLine(server, clock);
   const a = run('a', client);
@@ -264,7 +264,7 @@ test('LE-4 on a slow machine the lease survives a 6 s stall, and shortens again 
   await Promise.all([a.ended, b.ended]);
 });
 
-test('LE-4 one slow round does not make the lease longer', async () => {
+test('LE-4 a single slow renewal does not increase the lease duration', async () => {
   const { clock, server, run, lease } = setUp();
   const machine = { requestMs: 1 };
   const a = run('a', onSlowMachine(server, clock, machine));

@@ -7,7 +7,7 @@ import { keepSpread } from './spread.ts';
 
 const URLS = ['a', 'b', 'c'];
 
-test('CLIENT-2 clients spread over the servers that are ready, and return after a failover', async (t) => {
+test('CLIENT-2 clients spread across the ready servers, and move back to a failed server once it recovers', async (t) => {
   const deps = { clock: new FakeClock(), random: seededRandom(1) };
   const ready = new Set(['a']);
   const stop = new AbortController();

@@ -333,7 +333,7 @@ for (const [name, open] of [
 }
 
 // Only over REST, because grpc-js takes up to ten seconds to close a connection.
-test('CLIENT-2 a client that has moved closes its old connection, but not during a call', async (t) => {
+test('CLIENT-2 after switching servers, a client closes its old connection once no call is using it', async (t) => {
   const [first, second] = [await restWire(), await restWire()];
   const clock = new FakeClock();
   const config = { servers: [first.url, second.url], userAgent: 'tester/1', spreads: true };

@@ -9,7 +9,7 @@ function parse(...words: string[]) {
   return { gates: parseFlags(featureGatesFlag, { argv })['feature-gates'], warnings };
 }
 
-test('gates of other releases are dropped with a warning if they match the actual behaviour', () => {
+test('a gate from another Kubernetes release is ignored with a warning if its value matches how kubelab behaves', () => {
   const mixed = parse(
     '--feature-gates=ValidatingAdmissionPolicy=true,WatchList=false,SecurityContextDeny=false',
   );

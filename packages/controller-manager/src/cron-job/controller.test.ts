@@ -91,7 +91,7 @@ test('a Job created manually from the CronJob does not count as active and does 
   assert.equal(unexpected?.message, 'Saw a job that the controller did not create or forgot: by-hand');
 });
 
-test('a Job gets the labels and annotations of the template, and its scheduled time in the time zone of the schedule', async (t) => {
+test("a Job gets its template's labels, and an annotation with its scheduled time in the CronJob's time zone", async (t) => {
   const metadata = { labels: { app: 'tick' }, finalizers: ['example.com/keep'] };
   const harness = await start({
     schedule: '0 9 * * *',

@@ -156,7 +156,7 @@ test('a paused Deployment scales but does not roll out until it is resumed', asy
   ]);
 });
 
-test('a stalled rollout is reported after its progress deadline, without any further event', async (t) => {
+test('a stalled rollout is reported after its progress deadline, even if no watch event arrives', async (t) => {
   const harness = await start({ progressDeadlineSeconds: 60 });
   t.after(harness.stop);
   await harness.pass(65_000);

@@ -124,7 +124,7 @@ test('K3 an object with one live owner stays, and its references to deleted owne
   );
 });
 
-test('K3 cached dependents are deleted without a read, unless they have changed', async (t) => {
+test('K3 dependents are deleted without a GET request, unless they have changed since they were cached', async (t) => {
   const harness = await start({ a: [], b: [] });
   const { client, pass } = harness;
   t.after(harness.stop);

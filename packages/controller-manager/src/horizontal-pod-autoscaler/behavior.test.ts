@@ -21,7 +21,7 @@ const percent = (value: number, periodSeconds = 60): HPAScalingPolicy => ({
   periodSeconds,
 });
 
-test('without a behavior, scaling up is limited to double the replicas or four, whichever is more', () => {
+test('without spec.behavior, one scale-up is limited to twice the current replicas or 4, whichever is greater', () => {
   const cases = [
     { current: 5, wanted: 7, min: 3, max: 8, want: [7, 'DesiredWithinRange'] },
     { current: 3, wanted: 1, min: 2, max: 8, want: [2, 'TooFewReplicas'] },
@@ -53,7 +53,7 @@ test('without a behavior, the highest recommendation in the stabilization window
   }
 });
 
-test('policies take into account the scaling in both directions within their period', () => {
+test('a scaling policy counts both the scale-ups and the scale-downs within its period', () => {
   const changes = [
     { atMs: NOW - 30_000, count: 10 },
     { atMs: NOW - 50_000, count: -2 },

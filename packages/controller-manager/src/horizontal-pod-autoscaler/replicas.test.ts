@@ -117,7 +117,7 @@ test('scaling up and scaling down have separate tolerances', () => {
   assert.equal(replicasByAverage({ ...down, toleranceDown: 0.5 }, 100).replicas, 1);
 });
 
-test('an Object or External metric multiplies the ready pod count, or scales up from zero', () => {
+test("an Object or External metric's usage ratio is multiplied by the ready pod count, and can scale up from zero", () => {
   const some = viewOf([...of(1, 1), { isReady: false }, { phase: 'Pending' }]);
   assert.equal(replicasByRatio(some, 2), 4);
   assert.equal(replicasByRatio(some, 1.05), 4, 'within the tolerance');

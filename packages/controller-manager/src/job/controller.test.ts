@@ -44,7 +44,7 @@ const finish = async (harness: Harness, pod: Pod | undefined, phase: 'Succeeded'
 };
 const condition = (harness: Harness, type: string) => getCondition(status(harness)?.conditions, type);
 
-test('a Job runs up to parallelism pods until completions have succeeded, and then becomes Complete', async (t) => {
+test('a Job runs at most spec.parallelism pods at a time, and is Complete once spec.completions pods have succeeded', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   assert.equal(running(harness).length, 2);
@@ -173,7 +173,7 @@ test('a suspended Job deletes its pods without counting them as failed, and cont
   assert.equal(running(harness).length, 2);
 });
 
-test('activeDeadlineSeconds fails a Job without any further event, and the Job is deleted after its TTL', async (t) => {
+test('a Job fails at activeDeadlineSeconds even if no watch event arrives, and is deleted after its TTL', async (t) => {
   const harness = await start({ activeDeadlineSeconds: 30, ttlSecondsAfterFinished: 60 });
   t.after(harness.stop);
   await harness.pass(31_000);
@@ -184,7 +184,7 @@ test('activeDeadlineSeconds fails a Job without any further event, and the Job i
   assert(job === undefined || job.metadata.deletionTimestamp !== undefined);
 });
 
-test('JOB-3 a Job gets its interim condition at once, and its final condition when its last pod has terminated', async (t) => {
+test('JOB-3 a failing Job gets the FailureTarget condition at once, and Failed only after its last pod has terminated', async (t) => {
   const harness = await startHarness((deps) => [jobController(deps)], {
     gracefulPods: true,
     prepare: (client) =>

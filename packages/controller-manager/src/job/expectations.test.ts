@@ -5,7 +5,7 @@ import { failing } from '@kubelab/client/testing';
 import { podSpec, startHarness } from '../testing/harness.ts';
 import { jobController } from './controller.ts';
 
-test('JOB-2 does not create again while a create is unobserved', async (t) => {
+test('JOB-2 no duplicate pods are created while the pod cache has not seen the earlier creations', async (t) => {
   const labels = { 'batch.kubernetes.io/job-name': 'sum' };
   const { client, pass, stop } = await startHarness((deps) => [jobController(deps)], {
     prepare(fake) {
@@ -39,7 +39,7 @@ test('JOB-2 does not create again while a create is unobserved', async (t) => {
   assert.equal(creates.length, 2);
 });
 
-test('JOB-4 does not run a finished pod again while the watch of Jobs lags', async (t) => {
+test('JOB-4 a finished pod is not replaced while the Job cache is out of date', async (t) => {
   const labels = { 'batch.kubernetes.io/job-name': 'sum' };
   const { client, pass, stop } = await startHarness((deps) => [jobController(deps)], {
     prepare(fake) {

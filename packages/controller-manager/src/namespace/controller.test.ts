@@ -34,7 +34,7 @@ test('NS-1 a namespace is emptied and then finalized, and other namespaces are n
   );
 });
 
-test('NS-1 a kind added just after one namespace was deleted is cleaned up in the next namespace', async (t) => {
+test('NS-1 objects of a kind that was added after the previous namespace deletion are deleted too', async (t) => {
   const { client, quiet, stop } = await start(going);
   t.after(stop);
   client.served.push(ServiceAccount);

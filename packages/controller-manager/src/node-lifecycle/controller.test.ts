@@ -125,7 +125,7 @@ test('the taints are removed from a node that recovers', async (t) => {
   assert.equal(ready(client, 'node-2')?.status, 'True');
 });
 
-test('NL-1 after a controller restart, a node has the startup grace period until its first heartbeat, however old its lease is', async (t) => {
+test('NL-1 after a controller restart, a node with an old lease gets the startup grace period until its first heartbeat', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(STARTUP_GRACE_MS - 2_000, 'node-1');

@@ -201,7 +201,7 @@ test('a claim that waits for its first consumer names the unscheduled pod in an 
   );
 });
 
-test("kubelab stands in for kind's provisioner if it is not running, and suggests its own class for other provisioners", async (t) => {
+test("kubelab provisions local-path volumes if kind's provisioner is not running, and otherwise suggests its own", async (t) => {
   const { client, events, quiet, stop } = await start((fake) => {
     const containers = [{ name: 'main', image: 'rancher/local-path-provisioner:v0.0.31' }];
     fake.seed(Pod, { metadata: { name: 'provisioner', namespace: 'storage' }, spec: { containers } });

@@ -62,7 +62,7 @@ test('PGC-1 a node that is missing only from the cache keeps its pods', async (t
   assert.deepEqual(names(client), ['p1']);
 });
 
-test('unscheduled terminating pods are deleted at once, and terminated pods beyond the threshold oldest first', async (t) => {
+test('unscheduled terminating pods are deleted at once, and above the threshold the oldest terminated pods are deleted', async (t) => {
   const ended = { status: { phase: 'Succeeded' } };
   const { client, pass, stop } = await start((fake) => {
     fake.seed(Node, { metadata: { name: 'n' }, spec: {} });

@@ -73,7 +73,7 @@ test('RS-1 adopts a matching orphan instead of creating a pod, and releases a po
   assert.equal(client.find(Pod, 'default/orphan')?.metadata.ownerReferences?.length ?? 0, 0);
 });
 
-test('RS-2 EXP-2 does not create twice while a create is unobserved', async (t) => {
+test('RS-2 EXP-2 no duplicate pods are created while the pod cache has not seen the earlier creations', async (t) => {
   const { client, quiet, stop } = await start(0);
   t.after(stop);
   // Only the pod watch fails; the ReplicaSet watch continues.
@@ -114,7 +114,7 @@ test('a rejected create is reported in an event and a condition, and retried', a
   assert.equal(harness.client.find(ReplicaSet, 'default/web')?.status?.conditions?.length ?? 0, 0);
 });
 
-test('a ready pod becomes available after minReadySeconds, without any further event', async (t) => {
+test('a ready pod becomes available after minReadySeconds, even if no watch event arrives', async (t) => {
   const { client, clock, quiet, pass, stop } = await start(1);
   t.after(stop);
   client.mutate(ReplicaSet, 'default/web', (set) => {

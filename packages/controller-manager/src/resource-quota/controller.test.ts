@@ -41,7 +41,7 @@ test('RQ-1 a quota reports its usage, which drops when pods terminate or objects
   assert.deepEqual(used(), { pods: '1', 'requests.memory': '1Gi', 'count/configmaps': '0' });
 });
 
-test('a recount includes a pod that was admitted before the quota had a status and stored after the first count', async (t) => {
+test('a new quota is recounted shortly after its first count, to include pods whose creation was still in flight', async (t) => {
   const signal = new AbortController();
   const { client, pass, stop } = await startHarness((deps) => [resourceQuotaController(deps, signal.signal)]);
   t.after(() => {

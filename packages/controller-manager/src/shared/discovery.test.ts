@@ -39,7 +39,7 @@ async function start(t: TestContext, make: (deps: ControllerDeps, signal: AbortS
 
 const collector = (deps: ControllerDeps, signal: AbortSignal) => [garbageCollector(deps, { signal })];
 
-test('K3 a dependent stays while its owner moves to another version, and is collected with the owner', async (t) => {
+test("K3 a dependent survives a change of its owner's served API version, and is deleted with the owner", async (t) => {
   const { client, quiet, pass } = await start(t, collector);
   client.replaceServed(Old, OldBeta);
   // Add a second owner that does not exist. This makes the collector look up both owners before it has discovered the new version.
@@ -53,7 +53,7 @@ test('K3 a dependent stays while its owner moves to another version, and is coll
   assert.deepEqual(client.objects(ConfigMap), []);
 });
 
-test('a dependent is collected through the version that is currently served', async (t) => {
+test('a dependent is garbage collected after the served API version of its kind has changed', async (t) => {
   const { client, pass } = await start(t, collector);
   client.seed(Old, { metadata: { ...a, name: 'b', ownerReferences } });
   await pass(1000);
@@ -63,7 +63,7 @@ test('a dependent is collected through the version that is currently served', as
   assert.deepEqual(client.objects(Old), []);
 });
 
-test('K3 the dependents of a kind that is no longer served stay, unless their owner was deleted', async (t) => {
+test("K3 when an owner's kind is no longer served, its dependents are kept unless the owner was already deleted", async (t) => {
   const { client, pass } = await start(t, collector);
   client.seed(Old, { metadata: { ...a, name: 'b', uid: 'uid-b' } });
   const ofB = ownerReferences.map((owner) => ({ ...owner, name: 'b', uid: 'uid-b' }));
@@ -98,7 +98,7 @@ test('NS-1 a namespace waits for an object whose version changes during the dele
   assert.deepEqual(client.find(Namespace, 'shop')?.spec.finalizers ?? [], []);
 });
 
-test('a quota follows a version change, and keeps its count while discovery fails', async (t) => {
+test('a quota still counts a resource after its API version changes, and keeps the count while discovery fails', async (t) => {
   const { client, pass } = await start(t, (deps, signal) => [resourceQuotaController(deps, signal)]);
   const name = 'count/olds.example.com';
   const used = () => client.objects(ResourceQuota)[0]?.status?.used?.[name];
@@ -119,7 +119,7 @@ test('a quota follows a version change, and keeps its count while discovery fail
   assert.equal(used(), '1');
 });
 
-test('the scale client follows a version change', async (t) => {
+test("the scale client switches to a resource's new API version when the old one is no longer served", async (t) => {
   const { client, clock } = await start(t, () => []);
   const scales = new ScaleClient(client, clock);
   const target = { apiVersion: Old.apiVersion, kind: 'Old', name: 'a' };

@@ -114,7 +114,7 @@ for (const [type, ownLabel] of [
     assert.deepEqual(Object.keys(metadata.labels ?? {}), ['app', ownLabel]);
   });
 
-  test(`a ${type.kind} that is being deleted does not replace the revision that it has orphaned`, async (t) => {
+  test(`a ${type.kind} that is being deleted does not recreate a ControllerRevision that it has orphaned`, async (t) => {
     const { client, quiet, stop } = await start((fake) =>
       seed(fake, type, { revisions: [{ hash: 'aaa', labels: [ownLabel] }] }),
     );

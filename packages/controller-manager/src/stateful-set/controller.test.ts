@@ -184,7 +184,7 @@ test('maxUnavailable allows several pods to be updated at once', async (t) => {
   assert.deepEqual(images(harness), ['web:2', 'web:2', 'web:2']);
 });
 
-test('the retention policy makes the set, or a pod that is being scaled down, the owner of its claims', async (t) => {
+test('with a Delete retention policy, a claim is owned by the StatefulSet, or by its pod if that pod is scaled down', async (t) => {
   const harness = await start({
     replicas: 2,
     podManagementPolicy: 'Parallel',
@@ -232,7 +232,7 @@ test('a claim that is deleted with its pod is recreated, whichever of the two di
   assert.ok(client.find(PersistentVolumeClaim, key) !== undefined);
 });
 
-test('a set becomes the controller of the claims that are deleted with it, unless they have another controller', async (t) => {
+test('with whenDeleted: Delete, a StatefulSet becomes the controller of its claims, unless they have another one', async (t) => {
   const harness = await start({
     replicas: 1,
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],

@@ -24,7 +24,7 @@ test('reports objects that are missing, left behind or stuck', () => {
   assert.deepEqual(messages(removed, stuck), ['Secret db-tls is stuck in Terminating.']);
 });
 
-test('objects with generated names are counted by owner and kind, whoever generates the name', () => {
+test('objects with generated names are compared by their count per owner and kind, with or without generateName', () => {
   for (const metadata of [{ generateName: 'db-' }, {}]) {
     const pods =
       (count: number): Story =>
@@ -49,7 +49,7 @@ test('an object that was recreated is reported although the final state is the s
   ]);
 });
 
-test('a child that is recreated for a deleted owner and then garbage collected is not a symptom', () => {
+test('it is not reported if the operator recreates a child of a deleted owner and the child is then garbage collected', () => {
   const deleted: Story = (run) =>
     withTls(run).delete('other', 'Database/db').delete('other', 'Secret/db-tls');
   const late: Story = (run) =>
@@ -59,7 +59,7 @@ test('a child that is recreated for a deleted owner and then garbage collected i
   assert.deepEqual(messages(deleted, late), []);
 });
 
-test('a nondeterministic field only has to be present, and times, reasons and order are ignored', () => {
+test('a nondeterministic field only has to be present, and timestamps, condition reasons and list order are ignored', () => {
   const status =
     (more: (seed: string) => object): Story =>
     (run) =>
@@ -117,7 +117,7 @@ test('a difference in a list names the item', () => {
   assert.deepEqual(messages(two, one), ['Database db has no "b" in metadata.finalizers.']);
 });
 
-test('a reference to an earlier object of the same name is a difference', () => {
+test('an owner reference to a deleted object is reported, even if a new object has the same name', () => {
   const story =
     (isUpdated: boolean): Story =>
     (run) => {
@@ -168,7 +168,7 @@ test('objects derived by built-in controllers are not compared', () => {
   assert.deepEqual(messages(defaults, withTls), []);
 });
 
-test('for an unfinished workload, only changes that are missing before its next step are reported', () => {
+test('if the workload did not finish, only the changes expected before its next step are reported as missing', () => {
   const usual: Story = (run) =>
     withBoth(run).put('other', 'Database/next').put('operator', 'Secret/next-tls');
   const symptoms = compareUnfinished(baselineOf(usual), withTls(new RunBuilder('z')).build());
@@ -178,7 +178,7 @@ test('for an unfinished workload, only changes that are missing before its next 
   );
 });
 
-test('for an unfinished workload, updates that were batched differently are not missing', () => {
+test('if the workload did not finish, updates that the operator combined into one write are not reported as missing', () => {
   const usual: Story = (run) =>
     database(run)
       .put('operator', 'Database/db', { status: { size: 1 } })

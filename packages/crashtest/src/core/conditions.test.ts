@@ -23,7 +23,7 @@ function messages(usual: Story, trial: Story, ignore: string[] = []): string[] {
   );
 }
 
-test('a condition that flaps more often than in undisturbed runs is reported, although it ends the same', () => {
+test('a condition that flaps more often than in runs without faults is reported, even if its final status is the same', () => {
   const flapped = (text: string) => [`The Ready condition of Database db flapped: ${text}.`];
   const once = ready('True', 'False', 'True');
   assert.deepEqual(messages(ready('True'), once), flapped('True → False → True'));
@@ -37,14 +37,14 @@ test('a condition that flaps more often than in undisturbed runs is reported, al
   assert.deepEqual(messages(ready('True'), once, ['status.conditions[Ready]']), []);
 });
 
-test('progress that a fast run skips, and the report of a failed write, are not flaps', () => {
+test('a condition does not count as flapping if it only shows intermediate progress or reports a failed write', () => {
   assert.deepEqual(messages(ready('True'), ready('Unknown', 'False', 'True')), []);
   assert.deepEqual(messages(ready('True', 2), ready('True', 2, 'False', 'True')), []);
   const failing: Story = (run) => ready('True', 'False', 'True')(Object.assign(run, { hasFailed: true }));
   assert.deepEqual(messages(ready('True'), failing), []);
 });
 
-test('a condition that no undisturbed run sets is only reported if it stays True', () => {
+test('a condition that is never set in runs without faults is reported only if its final status is True', () => {
   assert.deepEqual(messages(ready(''), ready('True')), [
     'The Ready condition of Database db is True, but undisturbed runs never set it.',
   ]);

@@ -48,7 +48,7 @@ const withTls: Story = (run) => run.put('other', 'Database/db').put('operator', 
 const withBoth: Story = (run) =>
   withTls(run).put('operator', 'Secret/db-ca', { type: 'Opaque', data: { key: btoa('very secret value') } });
 
-test("the diff shows a lost object without a Secret's values, and the requests next to those of an undisturbed run", () => {
+test('the diff shows a lost Secret without its values, and compares the requests with those of a run without faults', () => {
   const lists = ['secrets', 'databases'].map((resource) => ({ verb: 'list', resource }));
   const text = diffText(
     findingOf(withBoth, runOf(withTls, [...lists, { verb: 'get', resource: 'secrets', name: 'db-tls' }])),
@@ -66,7 +66,7 @@ test("the diff shows a lost object without a Secret's values, and the requests n
   assert.ok(!text.includes(btoa('very secret value')));
 });
 
-test('the headline names lost or extra objects before fields', () => {
+test("a finding's headline lists lost or extra objects before differences in fields", () => {
   const symptoms = [
     {
       type: 'field',
@@ -94,7 +94,7 @@ test('a headline fits on one line, and long values and the fault get their own l
   ]);
 });
 
-test('a lag finding names the request that failed instead of the change at which the lag began', () => {
+test('a finding for a lagging watch names the request that failed, not the change at which the lag began', () => {
   const run = runOf(withTls, [{ verb: 'POST', resource: 'secrets', name: 'db-tls', code: 409 }]);
   const text = findingText(findingOf(withBoth, run, 'lag', 'Secret lock'));
   assert.match(

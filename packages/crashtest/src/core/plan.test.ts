@@ -19,7 +19,7 @@ const planOf = (reads: Read[], own = story) => planTrials(baselineOf(own, { read
 const typesOf = (reads: Read[], own = story) =>
   [...new Set(planOf(reads, own).faults.map(({ type }) => type))].sort();
 
-test('a crash is planned after each write that changes more than a timestamp, with the best crash of each workload step first', () => {
+test("a crash is planned after each write that changes more than a timestamp, and each workload step's top-ranked crash is first", () => {
   const { faults } = planOf([]);
   assert.deepEqual(faults.filter(({ type }) => type === 'crash').map(faultText), [
     'Killed after creating Secret db-tls.',
@@ -61,12 +61,12 @@ test('no downtime is planned for an operator with a webhook, unless the webhook 
   assert.ok(typesOf(['watch databases'], hooked('Ignore')).includes('downtime'));
 });
 
-test('to make the operator miss a change, its downtime lasts until a later change overwrites it', () => {
+test("a planned downtime spans an object's creation and deletion, so that the operator misses both", () => {
   const texts = planOf(['watch databases']).faults.map(faultText);
   assert.ok(texts.includes('Was down during the creation of Database db and the deletion of Database db.'));
 });
 
-test('the same write to many objects does not delay other trials', () => {
+test('crashes after the same write to many objects do not push other crashes to the end of the plan', () => {
   const many: Story = (run) => {
     for (let index = 0; index < 20; index++) run.put('operator', `Secret/s-${index}`);
     return run.put('operator', 'Service/web').put('operator', 'Pod/web');
@@ -79,7 +79,7 @@ test('the same write to many objects does not delay other trials', () => {
   );
 });
 
-test("the first crash is between two objects of one kind, and not during the operator's start", () => {
+test("the first planned crash is between the writes of two objects of the same kind, not during the operator's startup", () => {
   const { faults } = planOf([], (run) =>
     run
       .put('operator', 'ConfigMap/lock')
@@ -94,7 +94,7 @@ test("the first crash is between two objects of one kind, and not during the ope
 
 const ALL_READS: Read[] = ['watch databases', 'watch secrets', 'cached-list databases'];
 
-test('the first trials cover every fault type and every step of the workload, even if the first step has the best ranks', () => {
+test('the first trials cover every fault type and workload step, even if the first step has all the top-ranked faults', () => {
   const busy: Story = (run) => {
     run.put('other', 'Database/db');
     for (const name of 'abcdefghijklmnopqrst') run.put('operator', `Secret/${name}`);
@@ -113,7 +113,7 @@ test('the first trials cover every fault type and every step of the workload, ev
   assert.equal(steps.get(first[0]), 'the end of the workload');
 });
 
-test('there is one restart, and it comes first, even if the undisturbed runs end with different steps', () => {
+test('the plan has exactly one restart, as its first trial, even if the baseline runs end with different steps', () => {
   const { faults } = planOf([], (run) =>
     story(run)
       .put('other', 'Database/last')
@@ -125,7 +125,7 @@ test('there is one restart, and it comes first, even if the undisturbed runs end
   );
 });
 
-test('PLAN-1 shards split a plan without gaps or overlap, and in the same way in jobs whose undisturbed runs differ', () => {
+test('PLAN-1 shards split a plan without gaps or overlap, and do not overlap even if each job has different baseline runs', () => {
   const shardsOf = (own: Story) =>
     [1, 2, 3].map((index) => planTrials(baselineOf(own, { reads: ALL_READS }), { index, count: 3 }).faults);
   const usual: Story = (run) => story(run).put('operator', 'Pod/db-7f9c4').put('other', 'Database/last');

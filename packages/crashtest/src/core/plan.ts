@@ -105,7 +105,7 @@ function identityOf(fault: Fault, change: string): string {
   return `${fault.type} ${type.inRun === undefined ? change : (type.variantOf?.(fault) ?? '')}`;
 }
 
-/** Each undisturbed run proposes its own candidates. */
+/** Merges duplicate candidates, because each baseline run produces its own list, and adjusts their ranks. */
 function merged(
   candidates: readonly Candidate<Fault>[],
   { outcomes, generalize }: Baseline,

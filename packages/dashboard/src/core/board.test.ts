@@ -23,7 +23,7 @@ function pod(name: string, more: Partial<PodLike['status']> = {}, hash?: string)
 }
 
 suite('the board', () => {
-  test('shows names for few nodes, tiles for many pods and dots for many nodes; zoom moves one level', () => {
+  test("pods are drawn as names, tiles or dots depending on the cluster's size, and zooming changes the level of detail", () => {
     const layout = (widthPx: number, nodes: number, pods: number, zoom = 0) =>
       layoutBoard({ widthPx, zoom, podCounts: Array.from({ length: nodes }, () => pods) });
     assert.deepEqual(layout(1000, 3, 4), { columns: 3, density: 'names', isRoomy: true });

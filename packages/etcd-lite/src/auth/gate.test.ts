@@ -143,7 +143,7 @@ describe('identifying the caller', () => {
     assert.equal(who?.username, 'u');
   });
 
-  test("uses a verified client certificate, unless it is the gateway's or the call has a token", async () => {
+  test('identifies the user by the client certificate, unless the call comes through the gRPC gateway or has a token', async () => {
     const trusting = new World('simple', true);
     assert.equal((await trusting.gate.identify(call({}, 'u')))?.username, 'u');
     assert.equal(await trusting.gate.identify(call({ 'grpcgateway-accept': '*/*' }, 'u')), undefined);

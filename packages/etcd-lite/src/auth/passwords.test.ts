@@ -51,7 +51,7 @@ describe('passwords', () => {
     assert.ok(turns > 100, `${turns} turns`);
   });
 
-  test('rejects requests when too many are queued', async () => {
+  test('password hashing requests are rejected when too many are queued', async () => {
     const busy = new BcryptPasswords({ clock: realClock, cost: 4 });
     const asked = await Promise.allSettled(Array.from({ length: 300 }, () => busy.hash('x')));
     const refused = asked.filter((each) => each.status === 'rejected');

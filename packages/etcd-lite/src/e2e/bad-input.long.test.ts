@@ -70,7 +70,7 @@ for (const target of targets) {
       assert.equal(await raw.outcome('KV', 'Range', { key: b('a') }), 'OK');
     };
 
-    test('a message over the gRPC limit is rejected unread, and one over the request limit after it is read', async () => {
+    test('a message over the gRPC size limit gets RESOURCE_EXHAUSTED, and one over the request limit gets INVALID_ARGUMENT', async () => {
       const put = (bytes: number): Promise<string> =>
         raw.outcome('KV', 'Put', { key: b('k'), value: Buffer.alloc(bytes) });
       assert.match(

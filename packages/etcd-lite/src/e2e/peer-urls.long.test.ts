@@ -52,7 +52,7 @@ for (const [what, program] of PROGRAMS) {
       await isNeeded();
     });
 
-    test('is reachable at the new URL before the member update, which can follow later', async () => {
+    test('is reachable at the new URL even if "member update" is only run after the restart', async () => {
       // Keep the original --initial-cluster flag. A member that already has data ignores it.
       const flag = cluster.initialCluster(...NAMES);
       await cluster.move('m3');

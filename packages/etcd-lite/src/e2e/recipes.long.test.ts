@@ -52,7 +52,7 @@ for (const target of targets) {
       return kvs.map(({ key }) => textOf(key));
     }
 
-    test("a lock is a key named after the lease, under the lock's name, and has one holder at a time", async () => {
+    test('a lock has one holder at a time, and its key is <lock name>/<lease ID>', async () => {
       const [one, two, three] = [await lease(0xa1), await lease(0xa2), await lease(0xa3)];
       const first = await lock('l', one);
       assert.equal(textOf(first.key), 'l/a1');

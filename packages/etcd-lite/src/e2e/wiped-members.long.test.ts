@@ -52,7 +52,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     for (const name of NAMES) await ledger.requireAll(name);
   });
 
-  test('CONF-4 CONF-7 a wiped member does not help elect a stale member while the third is down', async () => {
+  test('CONF-4 CONF-7 a wiped member does not help elect an outdated member while the up-to-date member is down', async () => {
     cluster = await GrowingCluster.of(NAMES);
     ledger = new Ledger(cluster, 'm1', 'm2');
     await cluster.end('m3');
@@ -85,7 +85,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     assert.equal((await cluster.etcdctl('m1', 'member', 'list')).match(/started.*false/g)?.length, 3);
   });
 
-  test('CONF-8 a sole founder that is wiped and bootstraps again is ignored by the members that had joined it', async () => {
+  test('CONF-8 if the member that founded a cluster is wiped and bootstraps again, the members that joined later ignore it', async () => {
     cluster = await GrowingCluster.create([process.execPath, MAIN], '--strict-reconfig-check=false');
     await cluster.plan(...NAMES);
     cluster.start('m1');

@@ -149,7 +149,7 @@ suite('etcd-compatible flags', () => {
     ]);
   });
 
-  test('an environment variable sets its flag, conflicts with the same flag, and causes a warning if unknown', async () => {
+  test('an environment variable sets its flag, passing both is an error, and an unknown variable causes a warning', async () => {
     const { flags, notices } = await read({ env: { ETCD_NAME: 'm2', ETCD_NAM: 'x', ETCD_DATA_DIR: '' } });
     assert.equal(flags.name, 'm2');
     assert.deepEqual(notices, [
@@ -213,7 +213,7 @@ peer-transport-security:
     await assert.rejects(read({ argv: ['--config-file=/x'] }), new ConfigError('--config-file: no file /x'));
   });
 
-  test('retention is a duration, hours or revisions, and zero disables compaction', () => {
+  test('--auto-compaction-retention is a duration, a number of hours or a number of revisions, and 0 disables compaction', () => {
     const of = (mode: string, text: string) =>
       autoCompactionOf({ 'auto-compaction-mode': mode, 'auto-compaction-retention': text });
     assert.deepEqual(of('periodic', '5m'), { mode: 'periodic', retentionMs: 300_000 });

@@ -5,7 +5,7 @@ import { CompareResult, CompareTarget } from '@kubelab/rpc/etcd';
 import { loneMember } from '../testing/lone-member.ts';
 import { entriesOfRevisions } from './log-view.ts';
 
-test('maps each revision to the entry that created it, among failed transactions, duplicates and other writes', async (t) => {
+test('maps each revision to the log entry that created it, even if the log has failed transactions and duplicates', async (t) => {
   const member = await loneMember();
   t.after(() => member.stop());
   const random = seededRandom(3);

@@ -132,7 +132,7 @@ describe("64-bit integers outside JavaScript's safe range", () => {
     assert.equal(succeeded, true);
   });
 
-  test('a watch from a huge revision survives a snapshot restore', () => {
+  test('a watch that starts at a huge revision stays open after a snapshot restore', () => {
     const sent: object[] = [];
     const session = new WatchSession(member, { send: (response) => sent.push(response) > 0 }, 600_000);
     const createRequest = { key, startRevision: 2n ** 62n };

@@ -121,7 +121,7 @@ describe('maintenance RPCs that read the whole store', () => {
     assert.equal(client.responses.length, 2);
   });
 
-  test('Hash changes with every write, and only then', async () => {
+  test('the Hash RPC returns the same value until the next write', async () => {
     const { hash } = snapshotService(member);
     const before1 = await hash();
     assert.deepEqual(await hash(), before1);

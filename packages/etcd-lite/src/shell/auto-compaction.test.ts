@@ -59,7 +59,7 @@ suite('automatic compaction', () => {
     assert.equal(world.clock.pendingTimers, 0);
   });
 
-  test('periodic mode compacts once per retention period, to the revision of one period ago', async () => {
+  test('periodic mode with a 3-hour retention first compacts after 3 hours, and then every hour', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 180 * MINUTE_MS });
     await world.minutes(179);
     assert.deepEqual(world.compacted, []);
@@ -71,7 +71,7 @@ suite('automatic compaction', () => {
     world.compaction.stop();
   });
 
-  test('periodic mode with a retention over an hour compacts after the retention period, and then hourly', async () => {
+  test('revision mode compacts every five minutes, and retains the configured number of revisions', async () => {
     const world = new World({ mode: 'revision', retention: 7 });
     await world.minutes(5);
     assert.deepEqual(world.compacted, []);

@@ -23,7 +23,7 @@ function restoredFor(memberCount: number, applied = memberCount) {
   return { disk, log: silentLogger, random: seededRandom(1), dataDir: '/data', cluster };
 }
 
-test('a restored directory is converted for a cluster of the size that it was restored for', async () => {
+test('a restored data directory is converted only if --initial-cluster has as many members as at restore time', async () => {
   for (const names of [['b'], ['a', 'b', 'c']]) {
     const given = restoredFor(names.length);
     await convertRestored(given);
@@ -41,7 +41,7 @@ test('a restored directory is converted for a cluster of the size that it was re
   );
 });
 
-test('a directory in which etcd or etcd-lite has run is not changed', async () => {
+test('a data directory is not converted if etcd or etcd-lite has already run in it', async () => {
   const overOwnData = restoredFor(1);
   await writeFounding(overOwnData.disk, '/data/member', { ...foundingOf(cluster), hasLog: true });
   for (const given of [restoredFor(1, 5), overOwnData]) {
@@ -51,7 +51,7 @@ test('a directory in which etcd or etcd-lite has run is not changed', async () =
   }
 });
 
-test('an interrupted conversion is repeated', async (t) => {
+test('a conversion that was interrupted by a crash succeeds on the next attempt', async (t) => {
   const given = restoredFor(1);
   const remove = given.disk.remove.bind(given.disk);
   const failing = t.mock.method(given.disk, 'remove', (path: string) =>

@@ -26,7 +26,7 @@ describe("a member's initial state", () => {
     });
   });
 
-  test("if the log contains the checkpoint's entry, the entries after it are used", () => {
+  test('if the log overlaps the checkpoint, only the entries after the checkpoint are loaded', () => {
     const entries = [entry(3, 1), entry(4, 2), entry(5, 2)];
     const contents = { hardState, entries, snapshot: undefined, identity: null };
     const { initial, isCutOff } = initialState(contents, at(4, 2), first);
@@ -52,7 +52,7 @@ describe("a member's initial state", () => {
     assert.deepEqual(initial.hardState, { term: 5, vote: undefined, commit: 9 });
   });
 
-  test('a log that starts at the checkpoint is used', () => {
+  test('all entries are loaded from a log that starts right after the checkpoint', () => {
     const snapshot = { index: 9, term: 5, conf: null };
     const contents = { hardState, entries: [entry(10, 5)], snapshot, identity: null };
     const { initial } = initialState(contents, at(9, 5), first);
@@ -62,7 +62,7 @@ describe("a member's initial state", () => {
     );
   });
 
-  test('WAL-3 refuses to start if the checkpoint that the log follows is missing', () => {
+  test('WAL-3 refuses to start if the log depends on a checkpoint that is missing', () => {
     const snapshot = { index: 9, term: 5, conf: null };
     const contents = { hardState, entries: [entry(10, 5)], snapshot, identity: null };
     assert.throws(() => initialState(contents, at(4, 2), first), /WAL-3/);

@@ -17,7 +17,7 @@ suite('tools', () => {
     assert.deepEqual(seen, [['--fast', 'x']]);
   });
 
-  test('flags or no arguments start a member', async () => {
+  test('no tool is run if there are no arguments or the first one is a flag, so that a member starts instead', async () => {
     assert.equal(await runTool([], {}), false);
     assert.equal(await runTool(['--name', 'mend'], { mend: { summary: '', run: () => done } }), false);
   });

@@ -86,7 +86,7 @@ const isHeard = (peers: Peers, heard: readonly Message[]): Promise<true> =>
   );
 
 describe('messages from a running member are received', () => {
-  test('even if a stream that it abandoned arrives after its current stream', async (t) => {
+  test('even if an old, abandoned stream from that member connects after its current stream', async (t) => {
     const { url, heard, gone, streams } = await listener(t);
     const peers = speaker(t, url);
     await streams(1);
@@ -97,7 +97,7 @@ describe('messages from a running member are received', () => {
     assert.ok(gone.length <= 1);
   });
 
-  test('again after it was mistaken for a restarted member', async (t) => {
+  test('even after the receiver wrongly assumed that the member had restarted', async (t) => {
     const { url, heard, streams, forget } = await listener(t);
     const peers = speaker(t, url);
     await streams(1);
@@ -155,7 +155,7 @@ test('messages on a dropped stream are ignored', async (t) => {
   assert.deepEqual(heard, []);
 });
 
-test('a member is told that it was removed, whenever the removal happens', async (t) => {
+test('a member is notified of its removal even if its stream was already open', async (t) => {
   let isRemoved = false;
   const { url, heard, streams } = await listener(t, { isRemoved: () => isRemoved });
   const told = Promise.withResolvers<void>();

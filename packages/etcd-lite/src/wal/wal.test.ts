@@ -130,7 +130,7 @@ describe('the write-ahead log', () => {
     }
   });
 
-  test('WAL-3 a torn write that lacks only its first sector does not affect later records', async () => {
+  test('WAL-3 the remains of a torn write whose first sector was lost do not corrupt records appended later', async () => {
     const short = await endOfData(await written([entry(1)]));
     const disk = await written([entry(1), entry(2, 1, 2000)]);
     must(disk.files.get(FIRST)).fill(0, short, Math.ceil(short / 512) * 512);
@@ -143,7 +143,7 @@ describe('the write-ahead log', () => {
     }
   });
 
-  test('WAL-3 a new segment does not start with the commit index of a record that a crash could lose', async () => {
+  test('WAL-3 if a crash loses the first record in a new segment, the commit index of that record is lost too', async () => {
     const disk = await written([entry(1), entry(2)]);
     const { wal } = await open(disk);
     await wal.append({ hardState: { term: 1, vote: 'b', commit: 1 } });
@@ -184,7 +184,7 @@ describe('the write-ahead log', () => {
     await assert.rejects(open(disk), { name: 'WalDamagedError' });
   });
 
-  test('a failure to create the spare segment only fails the append that needs it', async () => {
+  test('if the next segment cannot be preallocated, appends succeed until the current segment is full', async () => {
     const disk = new MemoryDisk();
     const { wal } = await open(disk);
     const openFile = disk.open.bind(disk);

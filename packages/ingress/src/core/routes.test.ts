@@ -175,7 +175,7 @@ test('a rewrite turns all paths of its host into regular expressions', () => {
   assert.deepEqual([ask([same], 'x', '/ab'), rewritePath(route, '/a/b', '')], [undefined, '/a/b']);
 });
 
-test('the class nginx is served until an IngressClass has that name', () => {
+test('Ingresses of class "nginx" are served unless another controller has an IngressClass with that name', () => {
   const of = (className: string) => ingress('a', 'x', [['/', 'Prefix', 'a']], { className });
   assert.equal(ask([of('nginx')], 'x', '/'), 'default/a:80');
   const real = { metadata: { name: 'nginx' }, spec: { controller: 'k8s.io/ingress-nginx' } } as IngressClass;

@@ -11,7 +11,7 @@ const member = (name: string, state = 'running', isCut = false): LabMember => ({
 const others = ['apiserver-1', 'controller-manager-1', 'scheduler-1', 'node-1'].map((name) => member(name));
 
 suite('obstacles to recovery', () => {
-  test('reports that etcd has lost its quorum, whichever members are missing and why', () => {
+  test('reports a lost etcd quorum, and counts members that are down, paused or cut off as unavailable', () => {
     const stores = (...states: string[]) => states.map((state, i) => member(`etcd-${i + 1}`, state));
     assert.equal(obstacle([...stores('down', 'running', 'running'), ...others], 'etcd-1'), undefined);
     assert.match(
@@ -21,7 +21,7 @@ suite('obstacles to recovery', () => {
     assert.match(obstacle([member('etcd-1', 'running', true), ...others], 'etcd-1') ?? '', /0 of 1/);
   });
 
-  test('a single scheduler has no standby, and recovering from a dead node needs both a controller manager and a scheduler', () => {
+  test('reports that recovery is blocked if the only scheduler, controller manager or API server is down', () => {
     const lab = (dead: string) =>
       [member('etcd-1'), ...others].map((each) => (each.name === dead ? { ...each, state: 'down' } : each));
     assert.match(obstacle(lab('scheduler-1'), 'scheduler-1') ?? '', /no other scheduler/);

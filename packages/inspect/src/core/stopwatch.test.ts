@@ -84,7 +84,7 @@ suite('the fault stopwatch', () => {
     assert.equal(reached(watch).length, 8);
   });
 
-  test('a continuing heartbeat does not advance the stopwatch, and an unchanged state returns the same object', () => {
+  test("no stage is reached while the node's heartbeat continues, and advance() returns the same object if nothing changed", () => {
     const watch = startStopwatch(fault, before, 0);
     const later = advance(watch, { ...before, heartbeat: { renewTime: 't1', leaseSeconds: 4 } }, 1900);
     assert.deepEqual(
@@ -95,7 +95,7 @@ suite('the fault stopwatch', () => {
     assert.equal(advance(seen, before, 200), seen);
   });
 
-  test('a node without pods that would be replaced has no rescheduling stages', () => {
+  test('the rescheduling stages are skipped if the dead node has only DaemonSet and StatefulSet pods', () => {
     const state = { ...before, pods: [daemon, pod('db-0', 'node-2', 'Running', 'StatefulSet')], slices: [] };
     const watch = advance(
       startStopwatch(fault, state, 0),
@@ -109,7 +109,7 @@ suite('the fault stopwatch', () => {
     assert.equal(watch.isOver, true);
   });
 
-  test('the death of a leader leads to an election, and that of a follower does not', () => {
+  test('the stopwatch waits for an election if the etcd leader is killed, but not if a follower is killed', () => {
     const member = { member: 'etcd-1', what: 'killed', isNode: false };
     const led = startStopwatch(member, { ...before, leader: 'etcd-1' }, 0);
     assert.equal(advance(led, { ...before, leader: undefined }, 5).isOver, false);

@@ -100,7 +100,7 @@ suite('virtual servers', () => {
     );
   });
 
-  test("each family's proxy removes its stale servers, whatever the notation of the address", () => {
+  test('a proxy removes only stale virtual servers of its own IP family, and compares IPv6 addresses in normalized form', () => {
     const listing = `TCP  10.96.0.9:80 rr\n${BOTH}TCP  [fd00::7]:80 rr\n${real('[fd00:1::2]:8080')}FWM  1 rr\n${BOTH}`;
     assert.deepEqual(script(listing, []), ['--delete-service --tcp-service 10.96.0.9:80']);
     const six = port({ addresses: ['fd00::7'] }, [{ address: 'FD00:1:0::2', port: 8080 }]);
@@ -123,7 +123,7 @@ suite('the nftables rules for IPVS mode', () => {
   const rulesOf = (more: Partial<ServicePort>) =>
     compileIpvsRules([...virtualServers([port(more)], settings).values()], new Set(), settings);
 
-  test('a node port masquerades, except with policy Local, which needs an endpoint on the node', () => {
+  test('node port traffic is masqueraded, unless externalTrafficPolicy is Local, which requires a local endpoint', () => {
     const setsOf = (more: Partial<ServicePort>) => {
       const { maps } = rulesOf({ nodePort: 30_080, ...more });
       return ['masqueraded', 'no-local-endpoints'].filter((name) =>

@@ -277,7 +277,7 @@ suite('rule sets', () => {
     fc.assert(fc.property(stateArbitrary, (state) => assert.equal(diffScript('ip t', state, state), '')));
   });
 
-  test('RULES-2 the script between any two states references no missing object and reaches the wanted state', () => {
+  test('RULES-2 diffScript turns any rule set into any other without referring to a missing chain, set or map', () => {
     fc.assert(
       fc.property(fc.array(stateArbitrary, { minLength: 2, maxLength: 4 }), (states) => {
         let kernel: RuleSet = EMPTY;

@@ -15,7 +15,7 @@ test("a node's capabilities are read from its bounding set", () => {
   assert.equal(boundingSet(''), undefined);
 });
 
-test('a capability that the node lacks is withheld in any spelling, and other names are kept', () => {
+test('a capability that the node lacks is not added, regardless of case or CAP_ prefix, and unknown names are passed on', () => {
   assert.deepEqual(fit(['IPC_LOCK', 'cap_sys_time', 'SYS_MODULE', 'MISSPELLED'], ['ALL']), {
     add: ['IPC_LOCK', 'MISSPELLED'],
     drop: ['ALL'],
@@ -31,7 +31,7 @@ test('the drop list omits capabilities that the node lacks, unless runtimes add 
   assert.deepEqual(fitCapabilities(request, []).lists.capabilitiesDrop, ['NET_RAW']);
 });
 
-test('ALL and privileged mean the capabilities of the node', () => {
+test('a container that adds ALL or is privileged gets only the capabilities that the node has', () => {
   assert.deepEqual(fit(['all'], ['CHOWN', 'SYS_MODULE']), {
     add: AVAILABLE.slice(1),
     drop: ['CHOWN'],

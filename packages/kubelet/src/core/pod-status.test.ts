@@ -293,7 +293,7 @@ test('the status lists the mounts, and whether read-only ones are recursively re
   ]);
 });
 
-test('a mount is not reported as recursively read-only on a runtime that is not asked for that', () => {
+test('recursiveReadOnly is reported as Enabled with Docker, but as Disabled with containerd and CRI-O', () => {
   const volumeMounts = [{ name: 'conf', mountPath: '/conf', readOnly: true, recursiveReadOnly: 'Enabled' }];
   const reported = (scheme: string) =>
     status({ scheme, pod: pod({ containers: [{ name: 'a', volumeMounts }] }) }).containerStatuses?.[0]

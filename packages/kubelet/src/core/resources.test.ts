@@ -15,7 +15,7 @@ const own = {
 const resources = { requests: { cpu: '500m', memory: '300Mi' }, limits: { cpu: '1', memory: '400Mi' } };
 const pod = { metadata: {}, spec: { resources, containers: [plain, own] } } as unknown as PodObject;
 
-test('containers inherit the limits of the pod, and share the rest of its memory request for their OOM scores', () => {
+test('containers inherit pod-level limits, and their OOM scores include a share of the unassigned pod-level memory request', () => {
   assert.deepEqual(
     [plain, own].map((container) => containerResources(pod, container, node)),
     [

@@ -177,7 +177,7 @@ describe('environment', () => {
     assert.equal(ofNode, '9');
   });
 
-  test('a path with a missing or empty variable is rejected, because it would refer to another folder', () => {
+  test('expandPath rejects a missing or empty variable, because the result would point to the wrong folder', () => {
     const variables = new Map([
       ['A', '1'],
       ['EMPTY', ''],
@@ -305,7 +305,7 @@ describe('resources and security', () => {
     assert.equal(resources({ resources: { requests: { memory: '4Gi' } } }).oomScoreAdj, 3);
   });
 
-  test('Guaranteed and node-critical pods are OOM-killed last, and a sidecar not before the main containers', () => {
+  test('Guaranteed and node-critical pods are OOM-killed last, and a sidecar is not killed before the main containers', () => {
     const size = { cpuMillis: 4000, memoryBytes: memory, oomScoreMin: -1000 };
     const asks = (bytes: string) => ({ resources: { requests: { memory: bytes } } });
     const score = (spec: Partial<PodObject['spec']>, container: ContainerSpec) =>

@@ -169,7 +169,7 @@ test('a failed pull backs off for 10 s and then 20 s, and reports the backoff', 
   assert.ok(events.includes('Normal BackOff') && events.includes('Warning Failed'));
 });
 
-test('a failed pull is synced again immediately to show the backoff, and again after the delay', async () => {
+test('a failed pull asks for a resync after 1 s to report ImagePullBackOff, and for another when the backoff ends', async () => {
   const { ensure } = setUp();
   await assert.rejects(ensure('a', 'IfNotPresent'), { reason: 'ErrImagePull', retryAfterMs: 1_000 });
   await assert.rejects(ensure('a', 'IfNotPresent'), { reason: 'ImagePullBackOff', retryAfterMs: 10_000 });

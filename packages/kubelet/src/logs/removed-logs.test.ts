@@ -36,7 +36,7 @@ test('deletes the logs of the oldest pods when space runs out, including logs fr
   assert.equal(await keptAfter(start(), 'wxyz'), 'wxyz');
 });
 
-test('what a runtime learns after it is wrapped, such as its scheme, is passed on', () => {
+test("the keepingLogs wrapper reflects later changes to the runtime's properties, such as its scheme", () => {
   const runtime = { scheme: 'containerd' };
   const flags = { 'pod-logs-dir': '/none/pods', 'removed-pod-logs-max': '1Mi' };
   const wrapped = keepingLogs({ flags, runtime } as unknown as RemovedLogsOptions);

@@ -14,7 +14,7 @@ function protectedWith(...more: string[]): string[] {
   return ownPaths(parseFlags(kubeletFlags, { argv: [...argv, ...more] }));
 }
 
-test("the folders of the node's keys are protected, except those that pods mount with kubeadm's layout", () => {
+test("folders that hold the node's keys are protected from pods, except the standard kubeadm folders", () => {
   assert.deepEqual(protectedWith('--kubeconfig=/etc/kubelab/kubelet.conf'), [
     '/data/kubelet',
     '/etc/kubelab',

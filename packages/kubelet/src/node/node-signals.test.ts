@@ -91,7 +91,7 @@ const signalsOf = (root: string) =>
   });
 
 for (const [name, files] of Object.entries(MACHINES)) {
-  test(`only its own memory and CPU count for a node in ${name}`, async (t) => {
+  test(`a node in ${name} reports only its own memory and CPU usage`, async (t) => {
     const root = await machine(t, files);
     assert.deepEqual((await signalsOf(root))['memory.available'], {
       available: 1848 * MI,

@@ -207,7 +207,7 @@ test('a running init container is resized', async () => {
   assert.deepEqual(podNamed('p')?.status?.allocatedResources, { memory: '64Mi' });
 });
 
-test('a container restarts without back-off when the limit that it inherits or its memory request changes', async () => {
+test("resizing the pod-level memory limit or the container's memory request restarts the container without back-off", async () => {
   kubelet = await startTestKubelet();
   const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
   await runPod(testPod('p', { resources: memory('32Mi', '64Mi') }, { resizePolicy }));

@@ -103,7 +103,7 @@ test('STATUS-5 a condition that others have changed or removed is not reverted',
   assert.deepEqual(status()?.conditions, [READY, withdrawn]);
 });
 
-test('the kubelet’s own eviction replaces the reason set by others in a single request', async () => {
+test('a kubelet eviction overwrites the reason of an existing disruption condition without an extra request', async () => {
   const { client, writer, status } = setUp();
   client.mutate(Pod, 'default/p', (object) => {
     object.status = { conditions: [DISRUPTION] };

@@ -18,7 +18,7 @@ test("a command and its descendants are found by the runtime's pid", () => {
   assert.deepEqual(treeOf(processes, 77), []);
 });
 
-test('a command in a pod with hostPID has only one pid', () => {
+test("a command's process tree is also found in a hostPID pod, where processes have no namespace-local pid", () => {
   const processes = [510, 511].map((pid) => ({ pid, parentPid: pid - 1, namespacePids: [pid] }));
   assert.deepEqual(treeOf(processes, 510), [510, 511]);
 });

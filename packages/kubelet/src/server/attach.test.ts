@@ -103,7 +103,7 @@ test('a client gets the output of a container that exits between the state check
   assert.equal(output(), 'hello\n');
 });
 
-test('after the whole log was read, the output continues where it ended', async () => {
+test('a client that attaches after the whole log was read gets only the output that follows', async () => {
   const runtime = new TalkingRuntime();
   runtime.say('hello\n');
   runtime.live = ['more\n'];

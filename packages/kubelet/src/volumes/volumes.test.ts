@@ -242,7 +242,7 @@ describe('a pod’s volumes', () => {
     assert.ok((await stat(path)).isDirectory());
   });
 
-  test('a volume in memory is a plain folder on a node that shares the mounts of the machine', async () => {
+  test("an emptyDir with medium Memory is a plain folder if the node shares the host's mount namespace", async () => {
     const wanted = pod({ volumes: [{ name: 'v', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } }] });
     const path = (await volumes.setUp(wanted)).get('v') ?? '';
     assert.ok((await stat(path)).isDirectory());

@@ -63,7 +63,7 @@ test('prefers a running project, and otherwise the newest one', () => {
   assert.equal(chosen(), undefined);
 });
 
-test("does not store a state in the Compose lab's folder, so that kubelab never removes it", async (t) => {
+test("refuses to create a lab in the Compose lab's folder, so that kubelab can never delete that folder", async (t) => {
   const clone = mkdtempSync(join(tmpdir(), 'kubelab-clone-'));
   t.after(() => rmSync(clone, { recursive: true }));
   mkdirSync(join(clone, 'lab'));

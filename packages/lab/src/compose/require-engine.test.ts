@@ -16,7 +16,7 @@ test('detects podman and rootless engines from inside a container', () => {
   assert.match(refusalInside({ hasContainerEnv: true, uidMap: ROOT }) ?? '', /podman.*install Docker/);
 });
 
-test('every service that mounts a path of the machine may read it under SELinux', () => {
+test('every Compose service with a bind mount sets label=disable, so that SELinux allows access', () => {
   const services = composeFile()['services'] as Record<
     string,
     { volumes?: string[]; security_opt?: string[] }
@@ -28,7 +28,7 @@ test('every service that mounts a path of the machine may read it under SELinux'
   for (const [name, service] of mounting) assert.ok(service.security_opt?.includes('label=disable'), name);
 });
 
-test('a variable can replace each capability that a node can run without', () => {
+test('each optional capability of a node can be overridden with a KUBELAB_CAP_* variable', () => {
   const services = composeFile()['services'] as Record<string, { cap_add?: string[] }>;
   const capabilities = services['node-1']?.cap_add ?? [];
   const fixed = capabilities.filter((text) => !/^\$\{KUBELAB_CAP_(\w+):-\1\}$/.test(text));

@@ -167,7 +167,7 @@ export interface LabDescription extends DriverCapabilities, RequiredCapabilities
   readonly keepsPodsWithoutNode: boolean;
   /** The type of the key that signs service account tokens. An EC key is much faster to generate. */
   readonly tokenKey: 'ec' | 'rsa';
-  /** How a node that joined reaches the lab. Undefined if the lab has its own control plane. */
+  /** For a node that joined another lab, the addresses of that lab. Undefined for a lab that runs its own control plane. */
   readonly remote: Pick<JoinedLab, 'server' | 'images' | 'registryForward'> | undefined;
 }
 

@@ -37,7 +37,7 @@ test("the user's flags replace kubeadm's", () => {
   assert.deepEqual(flagsOf(plan, 'apiserver-1', 'enable-admission-plugins'), ['NodeRestriction', 'A']);
 });
 
-test("the CPU requests are Killercoda's in a lab for lessons, and on a node that the usual ones would crowd", () => {
+test("control plane pods use Killercoda's smaller CPU requests in labs for lessons and on nodes with little CPU", () => {
   const requests = (plan: LabPlan, node: string) =>
     hostedBy(plan, node).map((each) => cpuRequest(plan, each));
   const plan = testPlan({ controlPlanePods: true });

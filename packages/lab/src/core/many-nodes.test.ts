@@ -10,7 +10,7 @@ import { clocksOf, clocksOfLab } from './timings.ts';
 const hollow = (nodes: number) => testPlan({ driver: 'hollow', nodes });
 
 suite('many nodes', () => {
-  test('PLAN-1 existing nodes keep their processes when a lab grows, and new nodes share new ones', () => {
+  test('PLAN-1 when a lab grows, existing nodes keep their own processes, and added nodes are grouped into shared processes', () => {
     const grown = extendPlan(hollow(5), { ...SMALL_LAB, driver: 'hollow', nodes: 300 }, testAllocator());
     for (const plan of [grown, relocatePlan(grown, 'restored', testAllocator())]) {
       const groups = Map.groupBy(membersOf(plan, 'node'), ({ process }) => process);
@@ -56,7 +56,7 @@ suite('many nodes', () => {
     assert.deepEqual(clocksOfLab({ ...hollow(1000), timings: 'kubernetes' }), clocksOf('kubernetes'));
   });
 
-  test('a range includes its ends and the members between them', () => {
+  test('a range such as node-2..5 expands to both endpoints and the existing members between them', () => {
     const plan = { members: hollow(5).members.filter(({ name }) => name !== 'node-3') };
     for (const word of ['node-2..5', 'node-5..2', 'node-2..node-5'])
       assert.deepEqual(namesOf(plan, word), ['node-2', 'node-4', 'node-5']);

@@ -34,7 +34,7 @@ function member(plan: LabPlan, name: string) {
 }
 
 suite('lab plan', () => {
-  test('only spare replicas start later, and all etcd members start at once', () => {
+  test('standby replicas start after the other components, but no etcd member counts as a standby', () => {
     const plan = planLab(request, allocator());
     const { needed, standby } = withoutStandby(plan.members);
     const names = standby.map(({ name }) => name).toSorted();
@@ -132,7 +132,7 @@ suite('lab plan', () => {
     assert.ok(Number(/--max-txn-ops=(\d+)/.exec(words.join(' '))?.[1]) >= 32_768 - 30_000 + 6);
   });
 
-  test('the balancer avoids 0.0.0.0 on a port that a component of the lab listens on', () => {
+  test('the load balancer listens on specific addresses instead of 0.0.0.0 if a component uses the same port', () => {
     const listeners = (apiPort: number) => {
       const listen = { address: '0.0.0.0', names: ['192.0.2.1'] };
       const plan = planLab({ ...request, apiPort, listen }, { ...allocator(), apiPort: () => apiPort });

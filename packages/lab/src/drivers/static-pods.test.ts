@@ -41,7 +41,7 @@ for (const [plan, file] of [
   [EARLIER, 'etcd.json'],
   [KUBEADM, 'etcd.yaml'],
 ] as const)
-  test(`${file} is updated unless the user has edited it, and is updated again after it is deleted`, async (t) => {
+  test(`${file} is regenerated only if the user has not edited it, or has deleted the edited copy`, async (t) => {
     const { lab, path, read } = await labOf(t, plan);
     const told = t.mock.method(process.stderr, 'write', () => true);
     const start = async (manifest: string) => {
@@ -94,7 +94,7 @@ test('a manifest that an earlier version generated does not count as edited', as
   assert.equal(await read('manifests/etcd.json'), 'new');
 });
 
-test('links on the node are not followed on this machine', async (t) => {
+test("symlinks in a node's folder are not followed when pod files are written from the host", async (t) => {
   const { lab, path } = await labOf(t, KUBEADM);
   const outside = join(lab.folder.path, 'outside');
   for (const folder of [outside, path('')]) await mkdir(folder, { recursive: true });
@@ -189,7 +189,7 @@ test('renewed certificates reach the node, and an edited kubeconfig is kept', as
   assert.equal(await read('scheduler.conf'), 'edited');
 });
 
-test('a reboot keeps the files away that the user has removed, and starting their member puts them back', async (t) => {
+test('files that the user has removed stay missing after a reboot, but are restored when their component is started', async (t) => {
   const { lab, path, startAll } = await labOf(t, KUBEADM);
   const removed = async () => (await withoutManifests(lab)).map(({ name }) => name);
   const reboot = () => placeManifest(lab, member('apiserver-1'), { keepsFilesMissing: true });
@@ -210,7 +210,7 @@ test('a reboot keeps the files away that the user has removed, and starting thei
   assert.deepEqual(await removed(), ['etcd-1']);
 });
 
-test("the program in a manifest starts kubelab's component with the flags that upstream does not have", async (t) => {
+test('kubelab-specific flags are set by the wrapper program, and do not appear in the static pod manifest', async (t) => {
   const { lab } = await labOf(t, KUBEADM);
   await ensurePki(lab);
   const config = lab.folder.config('apiserver-1');

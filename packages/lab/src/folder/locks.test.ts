@@ -18,7 +18,7 @@ test('removals of one lab run one after another, also after one has failed', asy
   assert.deepEqual(steps, ['begin', 'end', 'begin', 'end', 'begin', 'end']);
 });
 
-test('a removal waits for another process, and continues when that is killed', async (t) => {
+test('a removal waits while another process holds the lock, and continues when that process is killed', async (t) => {
   const folder = `/labs/${randomUUID()}`;
   const script = `const { withRemovalLock } = await import(${JSON.stringify(import.meta.resolve('./locks.ts'))});
     await withRemovalLock('${folder}', () => {}, () => new Promise((end) => (console.log(), setTimeout(end, 60_000))));`;
@@ -31,7 +31,7 @@ test('a removal waits for another process, and continues when that is killed', a
   assert.deepEqual(awaited, [other.pid]);
 });
 
-test('LOCK-1 only one of several concurrent commands creates the lab, and it can still remove it', async () => {
+test('LOCK-1 only one concurrent command creates the lab, and its creation lock does not block its own removal of the lab', async () => {
   const folder = { name: 'x', path: `/labs/${randomUUID()}` };
   let exists = false;
   const create = async () => {

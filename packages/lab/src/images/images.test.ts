@@ -140,7 +140,7 @@ suite('images', () => {
   });
 });
 
-test("podman's localhost/web:1 is not the image that a pod calls web:1", () => {
+test("podman's localhost/web:1 does not match a pod's image name web:1", () => {
   assert.equal(isOtherImage('web:1', ['localhost/web:1']), true);
   assert.equal(isOtherImage('web:1', ['localhost/web:1', 'docker.io/library/web:1']), false);
   assert.equal(isOtherImage('web', ['web:latest']), false);

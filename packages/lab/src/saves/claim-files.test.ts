@@ -59,7 +59,7 @@ test('RESET-4 an archive that cannot be unpacked changes no volume and leaves no
   assert.equal(await readFile(at('pvc-1', FILE), 'utf8'), 'two');
 });
 
-test('RESET-4 a volume stays if its staged copy has disappeared', { skip }, async (t) => {
+test('RESET-4 the current volume is kept if its staged replacement is missing', { skip }, async (t) => {
   const { root, place, at, saved } = await changedPlace(t);
   const files = new VolumeRestore(saved, root);
   const changed = await files.stage([place]);

@@ -102,7 +102,7 @@ test('RESET-3 the lock is granted when its holder releases it, or immediately if
   await second[Symbol.asyncDispose]();
 });
 
-test('the data of a save with a damaged file is kept when other saves change, until that save is deleted', async (t) => {
+test('a save with a corrupt JSON file keeps its data until it is deleted, even when other saves are written or deleted', async (t) => {
   const folder = await newFolder(t);
   const { data } = await folder.write(facts('YQ=='), noFiles);
   await writeFile(join(folder.path, 'one.json'), '{');

@@ -44,7 +44,7 @@ test('LEARN-1 scripts, styles, handlers and comments are left out, and a placeho
   assert.deepEqual(parseMarkdown(text), [{ tag: 'p', children: ['e ', '<pod-name>'] }]);
 });
 
-test('LEARN-1 any mixture of Markdown and HTML gives known elements only, and no control characters on a terminal', () => {
+test('LEARN-1 any mix of Markdown and HTML renders to known elements only, and to terminal text without control characters', () => {
   const pieces = [
     '<details>',
     '</details>',
@@ -109,7 +109,7 @@ test('terminal output includes a short linked excerpt, but only the path of a lo
   assert.equal(shown('line\n'.repeat(40)), 'a.ts');
 });
 
-test("a step's commands are its marked code and the shell blocks of its solution, and not those of its tip", () => {
+test("commandsIn returns a step's {{exec}} code and the shell blocks in its solution, but ignores code in its tip", () => {
   const step = parseMarkdown(
     [
       '`first`{{exec}} `copied`',
@@ -141,7 +141,7 @@ test("a lesson's requirements come from its commands, not from comments or argum
   assert.deepEqual(images, ['nginx:1.27', 'registry.example/b@sha256:12']);
 });
 
-test("a node's tools and kubeadm's files need systemd, but Helm and a static pod of the learner's do not", () => {
+test("a lesson needs systemd if it uses node tools or kubeadm's files, but not for Helm or the learner's own static pod", () => {
   const needsSystemd = (code: string) => needsOf(code, '').systemd.length > 0;
   for (const code of [
     'id=$(sudo crictl ps -q)',
@@ -183,7 +183,7 @@ test('all shell blocks of a solution are run, even if only one is marked', () =>
   );
 });
 
-test('a manifest is saved as the file that the next commands apply, unless they write it themselves', () => {
+test('a YAML block is saved under the file name that the next commands apply, unless those commands create the file', () => {
   const before = (next: string) =>
     commandsIn(parseMarkdown(`~~~yaml\nkind: Pod\n~~~\nThen:\n~~~sh\n${next}\n~~~`))[0]?.split(' <<')[0];
   assert.equal(before('kubectl apply -f /opt/web.yaml\nkubectl get pods'), 'cat >/opt/web.yaml');
@@ -196,7 +196,7 @@ test('a manifest is saved as the file that the next commands apply, unless they 
     assert.equal(before(next), APPLY);
 });
 
-test('a manifest is saved as the file that was just opened in an editor, if that is used later', () => {
+test('a YAML block after "vim web.yaml" is saved as web.yaml if a later command uses that file', () => {
   const manifest = (first: string, last: string) =>
     commandsIn(
       parseMarkdown(
@@ -208,7 +208,7 @@ test('a manifest is saved as the file that was just opened in an editor, if that
   assert.equal(manifest('vim web.yaml\nk apply -f web.yaml', 'k delete -f web.yaml'), APPLY);
 });
 
-test('the CoreDNS Deployment and unlisted assets count as requirements, but its ConfigMap and copied files do not', () => {
+test('needsOf reports commands that use the CoreDNS Deployment or ./assets, but not the CoreDNS ConfigMap or /root/assets', () => {
   const needy = needsOf(
     'kubectl -n kube-system scale deploy/coredns --replicas=0; k apply -f ./assets/a.yaml',
     '',

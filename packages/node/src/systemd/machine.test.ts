@@ -97,7 +97,9 @@ test('a restore undoes edits, deletions and additions, and leaves mounts from th
   assert.match(read('calls'), /pkill/);
 });
 
-test('a restore keeps newer defaults, and stops the units that were stopped', { skip }, async (t) => {
+test('a restore keeps newer default files, and does not start units that were inactive when saved', {
+  skip,
+}, async (t) => {
   const { at, write, read, machine, install } = await fakeNode(t);
   write('inactive-kubelet', '');
   const saved = await machine(['save']);

@@ -97,7 +97,7 @@ describe('the first frames of a connection', () => {
     }
   });
 
-  test("a client that does not start like Go's is not delayed", () => {
+  test("frames are forwarded without delay if the client's first frames differ from those of a Go client", () => {
     const window = rawFrame(FrameType.SETTINGS, 0, 0, Buffer.from([0, 4, 0, 1, 0, 0]));
     assert.deepEqual(read(new FirstFrames().next(window)), window);
     const atOnce = Buffer.concat([SETTINGS, goHeaders(huffman('127.0.0.1:2379'), true)]);
@@ -109,7 +109,7 @@ describe('the first frames of a connection', () => {
     assert.deepEqual(read(frames.next(ping)), Buffer.concat([SETTINGS, ping]));
   });
 
-  test('after the timeout, a silent client is passed on, and one that never acknowledged the SETTINGS is rejected', () => {
+  test('after the timeout, a silent client is accepted if it acknowledged the SETTINGS frame, and rejected otherwise', () => {
     const frames = new FirstFrames();
     frames.next(SETTINGS);
     assert.deepEqual(frames.end(), { kind: 'refuse' });

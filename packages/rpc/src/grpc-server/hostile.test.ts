@@ -184,7 +184,7 @@ describe('a gRPC server keeps serving', () => {
   });
 });
 
-test('a client that half-closes after the response has started may read it slowly', async (t) => {
+test('a client that half-closes after the response has started is not disconnected for reading slowly', async (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] });
   const { server, events } = echoServer();
   t.after(() => server.stop(0));

@@ -63,7 +63,7 @@ test('SCHQ-1 a waiting pod is reordered when its priority changes', () => {
   assert.equal(queue.size, 0);
 });
 
-test('SCHQ-2 an event moves exactly the pods rejected by a plugin that registered for it', () => {
+test('SCHQ-2 an event requeues a pod only if a plugin that rejected the pod has registered for that event', () => {
   const { queue, add, reject } = setUp();
   for (const [name, plugins] of [
     ['fit', ['Fit']],

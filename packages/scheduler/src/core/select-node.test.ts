@@ -20,7 +20,7 @@ const cluster = clusterOf([
   [node('c', { spec: { taints: [{ key: 'x', effect: 'NoSchedule' }] } })],
 ]);
 
-test("nodes that a pod's affinity does not name are rejected by NodeAffinity before any other filter runs", () => {
+test("if a pod's affinity names specific nodes, NodeAffinity rejects all other nodes before any other filter runs", () => {
   const messageFor = (spec: Partial<Pod['spec']>) => {
     const { diagnosis } = findFeasible(pod('p', { cpu: '2', spec }), buildProfile(), {
       cluster,

@@ -30,7 +30,7 @@ suite('scheduler decisions', () => {
     }
   });
 
-  test('explain requests are replaced by answers, other entries are kept, and nothing is written without a request', () => {
+  test('each "ask-" entry is replaced by an "answer-" entry, other entries are kept, and nothing is written if none asks', () => {
     const table = { pod: 'default/web', time: '', nodes: [], advice: [] } satisfies PlacementTable;
     const explain = (key: string) => (key === 'default/web' ? table : undefined);
     assert.equal(answered({ 'answer-a': 'null', note: 'x' }, explain), undefined);

@@ -22,7 +22,7 @@ function planned(driver: DriverName, more: Partial<LabRequest> = {}) {
 const podsOf = (driver: DriverName) => memberPods(planned(driver), (member) => `/lab/${member}`);
 
 suite('pods that represent members', () => {
-  test('there is one for each member of the control plane, and two for each node that has containers', () => {
+  test('each control plane component gets one mirror pod, and each non-hollow node gets a DNS pod and a kube-proxy pod', () => {
     const names = podsOf('netns').map(({ pod }) => pod.metadata.name);
     assert.deepEqual(names.toSorted(), [
       'dns-node-1',
@@ -54,7 +54,7 @@ suite('pods that represent members', () => {
     assert.equal(memberOfPod(plan.members, 'coredns-a-worker')?.component, 'dns');
   });
 
-  test('node components name their node, and control plane pods name a node that has no Node object', () => {
+  test('nodeName is the real node for kube-proxy pods, and the placeholder "control-plane" for control plane pods', () => {
     const nodes = Object.fromEntries(
       podsOf('netns').map(({ pod }) => [pod.metadata.name, pod.spec.nodeName]),
     );

@@ -91,7 +91,7 @@ suite('how admission policies are evaluated', () => {
     });
   });
 
-  test('a policy is evaluated for each selected parameter, and parameterNotFoundAction applies if there is none', async () => {
+  test('a policy is evaluated once per matching parameter object, and parameterNotFoundAction applies if none matches', async () => {
     for (const [name, data] of Object.entries({ one: '1', two: '2' }))
       await api.make(CONFIG_MAPS, { metadata: { name, labels: { role: 'limit' } }, data: { most: data } });
     const paramKind = { apiVersion: 'v1', kind: 'ConfigMap' };
@@ -203,7 +203,7 @@ suite('how admission policies are evaluated', () => {
     });
   });
 
-  test('a failed test operation skips the patch; other failures reject the write with their reason', async () => {
+  test('a JSON patch is skipped if its "test" operation fails, but any other mutation error rejects the write', async () => {
     const tested = patch(
       "[JSONPatch{op: 'test', path: '/data/x', value: '1'}, JSONPatch{op: 'add', path: '/data/y', value: '2'}]",
     );

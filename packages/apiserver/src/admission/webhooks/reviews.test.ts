@@ -98,7 +98,7 @@ suite('webhook requests and responses', () => {
     });
   });
 
-  test('an apply is sent with create or update options, and a Namespace with its own name as namespace', async () => {
+  test('the review of an apply has CreateOptions or UpdateOptions, and that of a Namespace has its name in request.namespace', async () => {
     await having('validating', [webhook('v')], allow, async () => {
       const apply = () =>
         api.ask(`PATCH ${CONFIG_MAPS}/applied?fieldManager=me`, {
@@ -116,7 +116,7 @@ suite('webhook requests and responses', () => {
     });
   });
 
-  test("validating webhooks are called for evictions and token requests, and not again for the eviction's deletion", async () => {
+  test('validating webhooks are called for token requests and evictions, but not for the pod deletion that follows', async () => {
     await api.make('/api/v1/namespaces/shop/pods', {
       metadata: { name: 'p' },
       spec: { containers: [{ name: 'c', image: 'i' }] },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Harness, whoIs } from '../../testing/harness.ts';
 
-test('a bootstrap token can request a node certificate, unless it has expired or has another usage', async (t) => {
+test('a bootstrap token authenticates its user, unless it has expired or is not enabled for authentication', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const make = (id: string, more: object = {}) =>

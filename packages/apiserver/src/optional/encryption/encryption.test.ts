@@ -33,7 +33,7 @@ const storedText = async (memory: MemoryStore): Promise<string> => {
 };
 
 for (const type of ['aescbc', 'aesgcm', 'secretbox']) {
-  test(`${type}: the store holds no plain text, another server reads it, and keys are rotated`, async () => {
+  test(`${type}: Secrets are encrypted in etcd, and are re-encrypted with a new key when they are next written`, async () => {
     const memory = new MemoryStore();
     const first = await serverWith(memory, [keyed(type, ['one', 'a']), { identity: {} }]);
     const data = { password: Buffer.from('hunter2').toString('base64') };

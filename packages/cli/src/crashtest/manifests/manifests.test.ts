@@ -64,7 +64,7 @@ test('an error names the file and the document', async (t) => {
   );
 });
 
-test('the operator is found by its program, or named with --deployment', () => {
+test("the operator's container is found by the name of the local executable, or selected with --deployment", () => {
   const objects = [
     deployment('main', { containers: [{ name: 'kube-rbac-proxy' }, { name: 'c', command: ['/manager'] }] }),
     deployment('hooks', {
@@ -87,7 +87,7 @@ test('the operator is found by its program, or named with --deployment', () => {
   assert.throws(() => findOperator([], undefined, 'go'), /have no Deployment$/);
 });
 
-test("the local command replaces the container's program, and its last flags win", () => {
+test("the local command replaces the container's executable, and its flags come last so that they take precedence", () => {
   const cases = [
     ['./op --v=4', '/manager run --elect', '--v=2', './op run --elect --v=2 --v=4'],
     ['python op.py', 'python /app/main.py --all', '--v=2', 'python op.py --all --v=2'],
@@ -102,7 +102,7 @@ test("the local command replaces the container's program, and its last flags win
     );
 });
 
-test('certificates are issued where cert-manager or a Job would provide them, and not if the operator does', async () => {
+test('webhook certificates are issued in place of cert-manager or a Job, unless the manifests include the Secret', async () => {
   const provide = async (annotations: object, ...others: KubeObject[]) => {
     const volumes = [{ name: 'cert', secret: { secretName: 'serving' } }];
     const webhooks = [{ clientConfig: { service: { name: 'hooks' }, caBundle: 'Cg==' } }];
@@ -167,7 +167,7 @@ test('the whole folder of a program in /tmp stays visible', () => {
   assert.ok(paths.includes('/tmp/venv') && !paths.includes('/tmp'), paths.join(' '));
 });
 
-test('without a mount namespace, missing read-only volumes give a warning, and writable ones an error', () => {
+test('without a mount namespace, a read-only volume that cannot be mounted is a warning, and a writable one is an error', () => {
   const mount = { source: '', target: join(tmpdir(), 'kubelab-test') };
   assert.match(
     explainMissing([{ ...mount, isReadOnly: true }], 'denied'),

@@ -39,7 +39,7 @@ export async function createPod(options: Options, stack: DisposableStack): Promi
   const why = isolation.whyNoMounts ?? isolation.whyNoNetwork;
   if (jobs > 1 && !isolation.hasOwnNetwork)
     throw new UsageError(
-      `--jobs needs a network namespace for each operator: ${why ?? "they use this machine's network"}`,
+      `--jobs needs a network namespace for each operator: ${why ?? 'operators use the host network'}`,
       why === undefined ? 'add --host-network=false, or use --shard' : 'use --shard on several machines',
     );
   if (wantsOwnNetwork && !isolation.hasOwnNetwork)

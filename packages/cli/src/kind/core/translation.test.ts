@@ -111,7 +111,7 @@ suite("kind's names", () => {
     assert.deepEqual(labs.slice(0, 2), ['kind-kind', 'kind-1']);
   });
 
-  test('the flag takes precedence over the variable, and the variable over the file', () => {
+  test('the cluster name comes from the flag, or else from KIND_CLUSTER_NAME, or else from the configuration file', () => {
     const env = { KIND_CLUSTER_NAME: 'env' };
     assert.equal(clusterNameOf('flag', env, 'file'), 'flag');
     assert.equal(clusterNameOf(undefined, env, 'file'), 'env');
@@ -128,7 +128,7 @@ suite('the lab of a cluster', () => {
       env,
     ).config;
 
-  test('by default it has one schedulable node and the timings of Kubernetes', () => {
+  test('by default the lab has one schedulable node and uses the standard Kubernetes timings', () => {
     for (const text of [DEFAULT_CONFIG, 'nodes: []']) {
       const { name, nodes, driver, timings, notices } = labOf(text);
       assert.deepEqual([name, driver, timings, notices], ['kind-kind', undefined, 'kubernetes', []]);

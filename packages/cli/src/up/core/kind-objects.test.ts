@@ -63,7 +63,7 @@ test('a cluster without the default CNI plugin has no kindnet', () => {
   assert.deepEqual(names(planned({ cni: 'none' })), ['kube-proxy']);
 });
 
-test("kubelab's extras are off unless they are requested, and stay on in the clusters of earlier versions", () => {
+test("a kind cluster has kubelab's extra features only on request, or if an earlier kubelab version created it", () => {
   const kind = ['--kind-addons=true', '--pod-bound-helpers=true'];
   const extras = ['--gateway-api=true', '--load-balancer-range'];
   assert.deepEqual(flagsOf(planned()), ['--built-in-metrics-api=false', '--ingress=false', ...kind]);
@@ -99,7 +99,7 @@ test('kubeProxyMode none leaves out kube-proxy without a warning', () => {
   assert.deepEqual([config.kindAddons, config.notices], [['coredns', 'kindnet'], []]);
 });
 
-test("kube-proxy's probe follows its health address", () => {
+test("kube-proxy's readiness probe uses the address from --healthz-bind-address", () => {
   const plan = planned({
     nodeSettings: [{ ...CONTROL_PLANE, kubeProxyArgs: { 'healthz-bind-address': '[::1]:99' } }],
   });

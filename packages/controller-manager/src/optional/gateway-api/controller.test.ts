@@ -50,7 +50,7 @@ test('GWAPI-1 the CRDs are installed once, when the cluster has a Ready node', a
   assert.deepEqual(names(), []);
 });
 
-test('GWAPI-1 a cluster with the CRDs of an earlier edition gets only the kinds added since', async (t) => {
+test('GWAPI-1 a cluster with an older set of Gateway API CRDs gets only the CRDs that were added since', async (t) => {
   const harness = await startHarness((deps) => [gatewayApiInstaller(deps)], {
     prepare: (client) => {
       const annotations = { 'gateway.kubelab.dev/definitions-installed': 'true' };
@@ -99,6 +99,6 @@ test("GWAPI-2 kubelab's old CRDs are upgraded before any node is Ready, and CRDs
   assert.equal(found('listenersets.gateway.networking.k8s.io').metadata.annotations?.[release], 'v1.6.0');
 });
 
-test('GWAPI-2 every change to the CRDs increments the edition', () => {
+test('GWAPI-2 the EDITION constant must be incremented whenever the CRDs change', () => {
   assert.deepEqual([EDITION, hashOf(definitions)], [3, '7f5b988ddb']);
 });

@@ -28,7 +28,7 @@ test('edits that take effect are not reported', () => {
     assert.equal(ignoredTemplateEdit(template({}), after), undefined);
 });
 
-test("edits of kubeadm's ConfigMaps are reported, and those of the Corefile only on hollow nodes", () => {
+test("edits to kubeadm's ConfigMaps are reported as ignored, but edits to the Corefile only if the nodes are hollow", () => {
   const map = (name: string, text: string) =>
     ({ metadata: { name }, data: { text } }) as unknown as ConfigMap;
   const reported = (text: string, isHollow: boolean) =>

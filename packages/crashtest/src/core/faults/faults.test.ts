@@ -20,7 +20,7 @@ function planned(type: string, reads: Read[]): string[] {
   return faults.flatMap((fault) => (fault.type === type ? [faultText(fault)] : [])).sort();
 }
 
-test('each watched kind that has objects gets a slow list, both with work pending and after the workload', () => {
+test('a slow list is planned for each watched kind that has objects, both during and after the workload', () => {
   assert.deepEqual(
     planned('slow-list', ['watch databases', 'watch secrets', 'watch services', 'list pods']),
     [
@@ -33,7 +33,7 @@ test('each watched kind that has objects gets a slow list, both with work pendin
   assert.deepEqual(planned('slow-list', ['watch databases']), []);
 });
 
-test('a write is only held back if someone else could go first', () => {
+test("a delayed write is planned only if a workload step or another client's write could overtake it", () => {
   assert.deepEqual(planned('late-write', []), ['Was delayed while creating Secret db-tls.']);
 });
 

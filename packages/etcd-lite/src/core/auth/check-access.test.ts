@@ -151,7 +151,7 @@ describe('permissions, checked where requests are applied', () => {
     assert.equal(refusal(machine, 'w', { leaseRevoke: { ID: 5 } }), undefined);
   });
 
-  test('a token is built from its log entry, if the user exists and has a password', () => {
+  test('a token contains the index of its log entry, and is issued only if the user exists and has a password', () => {
     const machine = machineWithUsers();
     const log = (name: string): ReturnType<StateMachine['apply']> =>
       machine.apply(request({ auth: { authenticate: { name, tokenPrefix: 'abc' } } }), 1, 77);

@@ -118,7 +118,7 @@ describe("etcd's strict reconfiguration checks", () => {
       ));
   }
 
-  test('promoting: the learner counts as started', () => {
+  test('the quorum check for a promotion counts the learner as a started member', () => {
     assert.equal(
       outcome(() => checkPromote(cluster('1', '2*'))),
       'ok',

@@ -40,7 +40,7 @@ class Block implements Tenant {
   }
 }
 
-test('live data keeps its bytes, and nearly empty slabs are freed', () => {
+test('compacting the slabs frees the nearly empty ones without changing live data', () => {
   const slabs = new Slabs();
   const random = seededRandom(1);
   const blocks = Array.from({ length: 5000 }, (_, i) => new Block(slabs, 100 + random.int(1000), i % 256));

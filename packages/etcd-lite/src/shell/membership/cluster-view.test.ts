@@ -25,7 +25,7 @@ describe('peer addresses', () => {
     assert.deepEqual([...clusterView.others()], [['b', ['http://b2', 'http://b3']]]);
   });
 
-  test('also include the addresses that peers report, and connections are updated only once', () => {
+  test('include the addresses that peers report, and a repeated report does not update the connections again', () => {
     const { clusterView, told } = memberA();
     clusterView.met('b', ['http://b']);
     clusterView.met('b', []);
@@ -34,7 +34,7 @@ describe('peer addresses', () => {
     assert.deepEqual(told, [new Map([['b', ['http://b', 'http://moved']]])]);
   });
 
-  test('are accepted from a future member, but not from a removed member or for this member itself', () => {
+  test('are accepted from a peer that is not a member yet, but ignored for removed members and for the local member', () => {
     const { clusterView, members } = memberA();
     clusterView.met('c', ['http://c']);
     clusterView.met('a', ['http://elsewhere']);

@@ -29,7 +29,7 @@ function confAfter(state: InitialState, added: InitialState['log']['entries']) {
 }
 
 describe('--force-new-cluster', () => {
-  test('CONF-3 removes the other members one by one, after the remaining log entries', () => {
+  test('CONF-3 appends one removal entry for each other member to the end of the log', () => {
     const later = changeEntry(
       { change: { kind: 'add', member: record('d'), learnersMax: 1 }, proposer: 'a', id: 1 },
       { term: 4, index: 11 },

@@ -101,7 +101,7 @@ describe('the leader handling a join request from a member without data', () => 
     });
   }
 
-  test('recognizes a member by its address if the previous response was lost', async () => {
+  test('identifies a joining member by its peer URL if the member missed the response with its new id', async () => {
     const members = new ReplicatedMembers(
       [
         memberRecord('a', started),
@@ -113,7 +113,7 @@ describe('the leader handling a join request from a member without data', () => 
     assert.equal((await leader({ members }).joins.join(request('c'))).raftId, 'n');
   });
 
-  test('admits the second voter, without which nothing could be committed', async () => {
+  test('admits the second voter without waiting for a commit, because no quorum is possible until it joins', async () => {
     const members = new ReplicatedMembers([memberRecord('a', started), memberRecord('b')]);
     const { joins, asked } = leader({ members, committedTerm: 4 });
     assert.equal((await joins.join(request('b'))).raftId, 'b');

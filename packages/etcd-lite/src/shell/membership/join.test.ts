@@ -60,7 +60,7 @@ function world(answers: Answers) {
 }
 
 describe('a first start with --initial-cluster-state=new', () => {
-  test('CONF-7 waits for a second member without data, but not for the third', async () => {
+  test('CONF-7 in a new three-member cluster, waits for one other empty member but not for both', async () => {
     let isThere = false;
     const { clock, options, asked } = world({
       b: () => {
@@ -91,7 +91,7 @@ describe('a first start with --initial-cluster-state=new', () => {
     assert.deepEqual([raftId, isFounder, first.index, term, vote], ['new', false, 0, 3, idOf('a')]);
   });
 
-  test('CONF-5 keeps the id from its flags if the leader allows it, and counts as having voted in the current term', async () => {
+  test('CONF-5 keeps the id derived from its flags if the leader allows it, and records a vote for that leader', async () => {
     const { options } = world({ a: described(), 'join a': () => ({ ...joined, raftId: idOf('c') }) });
     const { raftId, isFounder, term, vote } = await joinAsNew(options);
     assert.deepEqual([raftId, isFounder, term, vote], [idOf('c'), true, 3, idOf('a')]);
@@ -143,7 +143,7 @@ describe('a first start with --initial-cluster-state=existing', () => {
     });
   }
 
-  test('uses the response of a peer that knows it, even if another peer does not yet', async () => {
+  test('joins if one peer lists it as a member, even if another peer has an outdated member list', async () => {
     const { options } = world({
       a: described({ members: [record('a'), record('b')], removedMembers: [idOf('c')] }),
       b: described(),
@@ -174,7 +174,7 @@ describe('a first start with --initial-cluster-state=existing', () => {
     assert.deepEqual([raftId, term, vote], [idOf('c'), 3, idOf('c')]);
   });
 
-  test('CONF-4 does not start without a leader in a three-member cluster, even if the responding peer never saw it start', async () => {
+  test('CONF-4 needs a leader to join a three-member cluster, even if a peer lists it as never started', async () => {
     const members = [record('a'), record('b'), record('c', unstarted)];
     const { clock, options } = world({ b: described({ leader: '', members }) });
     const refused = assert.rejects(

@@ -57,7 +57,7 @@ function leader() {
 }
 
 describe('a membership change', () => {
-  test('is not completed by a change from another member that has the same request id', async () => {
+  test("stays pending when another member's change with the same request id is applied", async () => {
     const { changes, proposed } = leader();
     const change = { kind: 'add', member: learner('c'), learnersMax: 5 } as const;
     const answered = changes.change(change);

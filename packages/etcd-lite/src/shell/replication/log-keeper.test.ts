@@ -111,7 +111,7 @@ describe('log retention', () => {
     assert.ok(world.keptKiB <= 65 * KiB, `${world.keptKiB} KiB`);
   });
 
-  test('writes a new checkpoint for a member that needs entries that the log no longer has', async () => {
+  test('writes a new checkpoint if a follower needs entries that were already removed from the log', async () => {
     const world = new World(['a'], 1e9);
     world.apply(5000);
     const { metadata } = must(await world.keeper.snapshot());
@@ -124,7 +124,7 @@ describe('log retention', () => {
     );
   });
 
-  test('a checkpoint releases the log on disk, and is only written after enough changes', async () => {
+  test('a checkpoint lets old log entries be deleted from disk, and is written only after enough changes', async () => {
     const world = new World(['a'], 1000);
     world.apply(1000);
     await world.keeper.checkpoint();

@@ -34,7 +34,7 @@ class World {
 }
 
 describe('proposals', () => {
-  test('resolve with the response when applied, and only for requests of this member', async () => {
+  test("resolve with the response once applied, and ignore another member's request with the same id", async () => {
     const world = new World();
     const answer = world.propose();
     world.proposals.applied(
@@ -45,7 +45,7 @@ describe('proposals', () => {
     assert.deepEqual(await answer, { header: { revision: 7 } });
   });
 
-  test('LEASE-2 are not proposed again if they were limited to one term', async () => {
+  test('LEASE-2 are rejected after a leader change, not proposed again, if they are valid for only one term', async () => {
     const world = new World();
     const revoked = world.proposals.propose({ leaseRevoke: { ID: 1 } }, true);
     world.term = 2;

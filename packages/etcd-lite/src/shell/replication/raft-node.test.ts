@@ -99,7 +99,7 @@ describe('the Raft driver', () => {
     await world.node.stop();
   });
 
-  test('a snapshot is written and restored separately, before later entries', async () => {
+  test('a snapshot gets its own disk write, and is restored before later entries are written', async () => {
     const world = new World();
     const metadata = { index: 9, term: 1, conf: confOf(['x']) };
     await world.give(
@@ -170,7 +170,7 @@ describe('the Raft driver', () => {
     await world.node.stop();
   });
 
-  test('a configuration change is applied only after everything before it is advanced', async () => {
+  test('a configuration change is applied only after advance() was called for all earlier Ready batches', async () => {
     const world = new World();
     const change: Entry = { ...entry(1), type: 'conf-change' };
     await world.give(ready({ entries: [change] }));
@@ -183,7 +183,7 @@ describe('the Raft driver', () => {
     await world.node.stop();
   });
 
-  test('nothing is applied ahead of a pending snapshot restore', async () => {
+  test('committed entries that follow a snapshot are applied only after the snapshot is restored', async () => {
     const world = new World();
     const metadata = { index: 9, term: 1, conf: confOf(['x']) };
     await world.give(ready({ entries: [entry(1)] }));
@@ -218,7 +218,7 @@ describe('the Raft driver', () => {
     await world.node.stop();
   });
 
-  test('a single request is handled immediately, and concurrent requests at the end of the event loop iteration', async () => {
+  test('the first request is handled immediately, and further ones wait for the end of the event loop iteration', async () => {
     const world = new World();
     const micro = (): Promise<void> => Promise.resolve();
     world.waiting.push(ready({ entries: [entry(1)] }));

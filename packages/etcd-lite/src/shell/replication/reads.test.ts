@@ -40,7 +40,7 @@ describe('linearizable reads', () => {
     after.made.stop();
   });
 
-  test('confirmed reads that still wait for entries are rejected on shutdown too', async () => {
+  test('shutdown also rejects reads that have a read index but are still waiting for entries to be applied', async () => {
     const { made, asked } = reads(1);
     const refused = assert.rejects(made.wait(), { reason: 'stopped' });
     made.beforeRound();

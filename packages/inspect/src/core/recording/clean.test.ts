@@ -147,7 +147,7 @@ suite('cleaning', () => {
     ]);
   });
 
-  test('a short word or number is removed as a whole word, and a name is never changed', () => {
+  test('short Secret values are redacted only as whole words, and values that are also object or field names are kept', () => {
     const values = ['admin', 'true', 'postgres', 'bob7', 'carol', '4711', 'abc', '20201231', 'replicas'];
     const objects = [{ metadata: { name: 'cluster-admin' } }, { metadata: { name: 'postgresql-0' } }];
     const cleaner = new Cleaner(

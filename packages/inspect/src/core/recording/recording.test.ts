@@ -72,7 +72,7 @@ const { value: values } = fc.letrec((tie) => ({
 const anyJson = values.map((value) => JSON.parse(JSON.stringify(value)) as unknown);
 
 suite('a recording', () => {
-  test('a delta that was stored as JSON turns one value into the other', () => {
+  test('applying deltaOf(before, after) to "before" gives "after", even after a JSON round trip', () => {
     const holds = (before: unknown, after: unknown) => {
       const [delta] = JSON.parse(JSON.stringify([deltaOf([before], [after]) ?? {}]));
       assert.deepEqual(withDelta([before], delta), [after]);
@@ -80,7 +80,7 @@ suite('a recording', () => {
     fc.assert(fc.property(anyJson, anyJson, holds), { numRuns: 2000 });
   });
 
-  test('REC-2 each revision lists the objects written up to it, even after old history has been dropped', () => {
+  test('REC-2 a list at any retained revision returns the objects as of that revision, even after old history is dropped', () => {
     const write = fc.tuple(fc.constantFrom('x', 'y', 'z'), fc.option(anyJson, { nil: undefined, freq: 3 }));
     fc.assert(
       fc.property(fc.array(write, { maxLength: 20 }), fc.constantFrom(1, 0.5, 0), (writes, share) => {

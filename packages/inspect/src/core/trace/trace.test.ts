@@ -58,7 +58,7 @@ function shape(...words: Parameters<typeof traceOf>): string[] {
     );
 }
 
-test('the tree shows who did what and when, and users’ text stays on its line', () => {
+test('the rendered trace shows who did what and when, and user-provided text cannot add lines to it', () => {
   const work = [
     { what: 'image', detail: 'web:1', startMs: 1115, endMs: 1119, error: 'no\nsuch \u001b[2Jimage' },
   ];
@@ -96,7 +96,7 @@ test('the tree shows who did what and when, and users’ text stays on its line'
   assert.match(renderTrace(trace, true), /commits Raft index 17 .* \[packages\/etcd-lite\//);
 });
 
-test('TREE-1 concurrent writes are kept apart, and a controller’s own write is the last choice for a parent', () => {
+test("TREE-1 concurrent changes get separate traces, and a controller's own write is a parent only as a last resort", () => {
   const steps = [
     write(10, 'create', 'deployment/web'),
     write(11, 'create', 'deployment/other', { atMs: 1100 }),
@@ -113,7 +113,7 @@ test('TREE-1 concurrent writes are kept apart, and a controller’s own write is
   });
 });
 
-test('TREE-2 a header that names its own or a later write creates no cycle, and cannot impersonate a controller', () => {
+test('TREE-2 a forged cause header can neither create a cycle in the trace nor impersonate a controller', () => {
   const steps = [
     write(10, 'create', 'pod/a', by('job', 10, 11)),
     write(11, 'create', 'pod/b', { ...by('job', 10), user: 'eve' }),
@@ -122,7 +122,7 @@ test('TREE-2 a header that names its own or a later write creates no cycle, and 
   assert.equal(traceOf(steps, 'pod/b')?.spans[0]?.actor, 'job (eve)');
 });
 
-test('the choice of the last change skips status updates and effects of earlier changes, even for a deleted object', () => {
+test('by default, a trace starts at the last write that is neither a status update nor caused by an earlier write', () => {
   const steps = [
     write(10, 'create', 'pod/web'),
     write(11, 'update', 'pod/web', { ...by('scheduler', 10), subresource: 'binding' }),
@@ -159,7 +159,7 @@ test('a change that is no longer in the history is reported as missing, not repl
   assert.match(known.notes.join(), /Some later writes of these objects are missing/);
 });
 
-test('an operator’s writes are linked by object, owner or watch and marked as inferred, and a user’s writes are not', () => {
+test("the cause of an operator's write is inferred from its object, owner or watch, but that of a user's write is not", () => {
   const operator = { user: 'system:serviceaccount:ops:sites', agent: 'manager' };
   const sent = (revision: number) =>
     write(revision, 'watch', 'site/one', {
@@ -199,7 +199,7 @@ test('an operator’s writes are linked by object, owner or watch and marked as 
   );
 });
 
-test('a user’s annotations and status count as the last change, and an operator’s do not', () => {
+test("a metadata or status update counts as an object's last change if a user made it, but not if an operator did", () => {
   const kopf = { agent: 'kopf' };
   const steps = [
     write(10, 'create', 'thing/z'),

@@ -72,7 +72,7 @@ suite('why a pod does not run', () => {
     return answers(words[0], /^$/);
   };
 
-  test('names what a container is missing, and the step that provides it', async () => {
+  test('names the missing image, ConfigMap key or Secret that blocks a container, and suggests a fix', async () => {
     await node.client.create(ConfigMap, { metadata: { name: 'few', namespace: 'default' }, data: {} });
     const env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'few', key: 'a' } } }];
     const cases = [
@@ -318,7 +318,7 @@ suite('why a pod does not run', () => {
   });
 
   // This test runs last, because it replaces the kubelet.
-  test('a pod that failed with its node gets the advice to start the node and recreate the pod', async () => {
+  test('for a pod that was terminated by a node shutdown, the advice is to start the node and recreate the pod', async () => {
     await node.stop();
     node = await startTestKubelet();
     await run('victim');

@@ -72,7 +72,7 @@ suite('WHY-2 advice that can destroy data', () => {
   };
   const RETAIN_FIRST = /Next: [^`]*destroyed[^`]*`kubectl patch pv\/v [^`]*"Retain"/;
 
-  test('a deleted bound volume still works, and the first suggested command keeps its data', async () => {
+  test('a bound volume that is Terminating is reported as usable, and the first suggested command preserves its data', async () => {
     const deleted = volume('Delete', leaving('kubernetes.io/pv-protection'));
     for (const answer of [await ask([claim(), deleted]), await ask([deleted, claim()])]) {
       assert.match(answer, /^finalizer: .*pods can use it as before/);
@@ -172,7 +172,7 @@ suite('NetworkPolicies', () => {
     }
   });
 
-  test('the answer names the policy, and another policy can open the port', async () => {
+  test('names the NetworkPolicy that blocks a Service, and reports healthy once another policy allows the port', async () => {
     const objects = [service(), slice, pod, policy()] as const;
     assert.match(
       await ask(objects),
@@ -241,7 +241,7 @@ suite('elapsed time', () => {
   });
 });
 
-test('if an object has no pods, the cause comes from the workload that should create them', async () => {
+test('for a Service, PDB or claim without pods, the answer explains why the workload has not created them', async () => {
   const selector = { matchLabels: labels };
   const template = {
     metadata: { labels },

@@ -16,7 +16,7 @@ async function ask(status: unknown, events: readonly object[] = []) {
   return explanation?.cause ?? outcome;
 }
 
-test('the polarity of a condition determines whether it is a problem', async () => {
+test('a condition such as Ready is a problem when False, and one such as Degraded when True', async () => {
   const having = (type: string, status: string) => ({ conditions: [{ type, status }] });
   for (const type of ['Ready', 'Synced', 'Running', 'NoErrors', 'ResolvedRefs']) {
     assert.equal(await ask(having(type, 'False')), 'condition', type);
@@ -39,7 +39,7 @@ test('the polarity of a condition determines whether it is a problem', async () 
     for (const status of ['True', 'False']) assert.equal(await ask(having(type, status)), 'unknown', type);
 });
 
-test('Warning events are reported until the object is ready, and a stale status until the new generation is observed', async () => {
+test('Warning events are reported until the object is Ready, and an outdated observedGeneration is reported too', async () => {
   const events = [
     { metadata: {}, involvedObject: { uid: 'u' }, type: 'Warning', lastTimestamp: '2026-01-01T00:00:00Z' },
   ];

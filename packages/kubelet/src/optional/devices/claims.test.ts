@@ -136,7 +136,7 @@ suite('claims for devices', () => {
     ]);
   });
 
-  test('a container gets the devices of a claim that was made for its extended resources', async () => {
+  test('a container that requests an extended resource gets the devices of the generated ResourceClaim', async () => {
     const { metadata } = podOf('a');
     const pod = {
       metadata,

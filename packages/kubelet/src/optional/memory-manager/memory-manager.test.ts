@@ -9,7 +9,7 @@ import { startTestKubelet, testPod } from '../../testing/test-kubelet.ts';
 import { MemoryAssignments } from './core/memory-assignments.ts';
 import { parseReservedMemory } from './part.ts';
 
-test('MEM-1 memory comes from as few NUMA nodes as possible, which are not shared with other groups of nodes', () => {
+test('MEM-1 memory is allocated from as few NUMA nodes as possible, and groups of NUMA nodes never overlap', () => {
   const memory = () =>
     new MemoryAssignments(
       [0, 1].map((node) => ({ node, total: { memory: 100 }, reserved: { memory: node === 0 ? 10 : 0 } })),

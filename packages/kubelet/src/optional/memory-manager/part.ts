@@ -18,7 +18,10 @@ import {
   type NumaMemory,
 } from './core/memory-assignments.ts';
 
-/** Throws if the flags or the saved state do not fit the node. With the `None` policy, the part does nothing else. */
+/**
+ * Creates the memory manager. Throws if the flags or the saved state are invalid for this node. With the `None` policy, it only checks
+ * the saved state.
+ */
 export async function createPart({ facts, flags, folder, parts }: PartContext): Promise<OptionalPart> {
   const file = new StateFile<MemoryManagerState>(join(folder, 'memory_manager_state'), 'memory manager');
   if (choiceOf(flags, 'memory-manager-policy', ['None', 'Static']) === 'None') {

@@ -51,7 +51,7 @@ test('runtimes are detected by their socket names', () => {
   assert.deepEqual(cases.map(isCriEndpoint), [true, true, false]);
 });
 
-test("a container's image and an image volume have the name that CRI-O checks signatures against", () => {
+test("userSpecifiedImage is set for a container's image and for image volumes, because CRI-O checks signatures against it", () => {
   const image = { name: 'files:1', subPath: 'etc' };
   const mounts = [
     { hostPath: '', image, containerPath: '/files', readOnly: true, propagation: 'private' as const },

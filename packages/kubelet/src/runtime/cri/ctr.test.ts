@@ -40,7 +40,7 @@ const VERSIONS = {
 };
 
 for (const [version, script] of Object.entries(VERSIONS))
-  test(`ctr ${version} names the images that it imports, and exports nothing but the archive`, async (t) => {
+  test(`with ctr ${version}, import returns the image names, and save writes only the archive to its output`, async (t) => {
     const ctr = await scripted(t, script);
     assert.deepEqual(await ctr.import(Readable.from(['tar'])), ['example.test/web:1']);
     const archive = new PassThrough();

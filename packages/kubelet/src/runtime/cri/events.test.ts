@@ -7,7 +7,7 @@ import type { Channel } from '@kubelab/rpc/client';
 import type { RuntimeEvent } from '../types.ts';
 import { watchEvents } from './events.ts';
 
-test("a container's exit is reported once the runtime shows it, and the exit of an exec process never is", async () => {
+test("a container's exit is reported only after the runtime shows it as stopped, and exits of exec processes are ignored", async () => {
   const clock = new FakeClock();
   const stream = Object.assign(new EventEmitter(), { cancel: () => stream.emit('end') });
   const channel = { serverStream: () => stream } as unknown as Channel;

@@ -29,7 +29,7 @@ for (const [name, full] of [
   ['localhost:5000/a__b', 'localhost:5000/a__b:latest'],
   [`quay.io/web:1@${DIGEST}`, `kubelab.dev/by-digest:${DIGEST.replace(':', '-')}`],
 ] as const)
-  test(`the alias of ${name} is a valid name that leads back to the image`, () => {
+  test(`the alias of ${name} is a valid image name, and withoutAlias converts it back`, () => {
     assert.equal(imageNameProblem(aliasOf(name)), undefined);
     assert.equal(withoutAlias(aliasOf(name)), full);
     assert.equal(withoutAlias(name), name);
@@ -51,7 +51,7 @@ function archive(layers: readonly string[]): Readable {
   return Readable.from(tar);
 }
 
-test('an archive is served as a registry, one at a time, and leaves no files', async () => {
+test('serveArchive waits for its port, serves an image archive as a registry, and then removes its temporary files', async () => {
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelet-archive-'));
   const holder = createServer().listen(0, '127.0.0.1');
   await once(holder, 'listening');
@@ -86,7 +86,7 @@ test('an archive is served as a registry, one at a time, and leaves no files', a
   assert.deepEqual(await readdir(scratch.path), []);
 });
 
-test('a loaded image hides a pulled one until the next pull, and a pod cannot pull an alias', async () => {
+test('a loaded image takes precedence over a pulled one until the next pull, and its internal alias cannot be pulled', async () => {
   const stored = new Set(['web:1', aliasOf('web:1')]);
   const callImages = async (rpc: string, { image: { image: id } }: { image: { image: string } }) => {
     if (rpc === 'RemoveImage') stored.delete(id);

@@ -36,7 +36,7 @@ test('cgroup v2 statistics are converted to the units of v1', async (t) => {
   assert.equal(statsV2(folder, 5)?.memoryBytes, 4900);
 });
 
-test("the kubelet's unit stands for the whole node, on cgroup v1 and v2", async (t) => {
+test("if the kubelet runs as a systemd unit, the node's root cgroup is used for statistics, on cgroup v1 and v2", async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'cgroup-'));
   t.after(() => rm(root, { recursive: true }));
   await mkdir(join(root, 'proc/self'), { recursive: true });

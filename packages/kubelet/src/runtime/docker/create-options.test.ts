@@ -50,7 +50,7 @@ test("the kubelet's log limits replace the engine's", () => {
   });
 });
 
-test('a CPU limit is a quota, which may be more than the machine has', () => {
+test("a CPU limit is set as CpuQuota, not NanoCpus, so that it may exceed the machine's CPU count", () => {
   const { CpuPeriod, CpuQuota, NanoCpus } =
     containerOptions('s', config({ type: 'unconfined' }), 'n').HostConfig ?? {};
   assert.deepEqual([CpuPeriod, CpuQuota, NanoCpus], [100_000, 800_000, undefined]);

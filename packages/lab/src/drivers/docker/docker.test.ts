@@ -69,7 +69,7 @@ suite('containers of a lab', () => {
     assert.ok(words.includes('/labs/lab/data/audit:/var/lib/kubelab/log/audit'));
   });
 
-  test("a mount never becomes a folder of the kubelet's logs", () => {
+  test("a user's mount at /var/log or a pod log path is not redirected into the kubelet's log folder", () => {
     for (const containerPath of [
       '/var/log',
       '/var/log/',

@@ -34,7 +34,7 @@ async function engine(t: TestContext) {
   return { aside: join(folder, 'aside'), copied: () => readFile(join(folder, 'copied'), 'utf8') };
 }
 
-test('the folders that etcd was restored into are copied to the next container, and no others', async (t) => {
+test('when a node container is recreated, only the folders with restored etcd data are copied to the new one', async (t) => {
   const { aside, copied } = await engine(t);
   await setEtcdFoldersAside('old', aside);
   await putEtcdFoldersBack('new', aside);
@@ -43,7 +43,7 @@ test('the folders that etcd was restored into are copied to the next container, 
   assert.ok(!existsSync(aside));
 });
 
-test('the archives survive a failed copy and a container that did not start', async (t) => {
+test('the saved etcd folders are not lost if a later copy fails or the new container never starts', async (t) => {
   const { aside, copied } = await engine(t);
   await setEtcdFoldersAside('old', aside);
   await assert.rejects(setEtcdFoldersAside('full', aside), /no space left/);

@@ -86,7 +86,7 @@ test('recreates a pod whose containers differ from the save, as if it had just b
   }
 });
 
-test('does not recreate a pod a second time if it has finished, or if it was terminating and is now deleted', () => {
+test('a pod that the reset has already recreated is not recreated again after it completes or finishes terminating', () => {
   const created = new Set([POD]);
   assert.deepEqual(
     keysOf(compare({ [POD]: pod }, { [POD]: { ...pod, status: { phase: 'Succeeded' } } }, { created })),
@@ -134,7 +134,7 @@ test('restores an encrypted value byte for byte, but cannot save encrypted pods'
   );
 });
 
-test('any difference needs an undo save, except statuses of built-in kinds and renewed Leases', () => {
+test('any difference from the save requires an undo save, except status changes of built-in kinds and Lease renewals', () => {
   const loses = (key: string, then: object | string | undefined, now: object | string | undefined) =>
     losesWork(
       objects(then === undefined ? {} : { [key]: then }),

@@ -166,7 +166,7 @@ suite('PodCertificateRequest status', async () => {
     assert.match(chainOf(chain.repeat(200)), /Too long: may not be more than 102400 bytes/);
   });
 
-  test('the times must match the certificate, which must be valid for at least an hour', async () => {
+  test('the timestamps in the status must match the certificate, and its lifetime must be at least an hour', async () => {
     assert.match(
       of({ ...issued, notBefore: timeText(NOW_MS + 1000) }),
       /^status.notBefore: .*encoded in the leaf/,

@@ -134,7 +134,7 @@ test('ServiceCIDRs and IPAddresses must be in canonical form', () => {
   );
 });
 
-test('a ServiceCIDR can get a second family, and is otherwise immutable', () => {
+test('a ServiceCIDR is immutable, except that a CIDR of the other IP family can be added', () => {
   const range = (...cidrs: string[]) => ({ spec: { cidrs } });
   const one = range('10.0.0.0/24');
   assert.equal(problems(RANGES, range('10.0.0.0/24', 'fd00::/112'), one), '');

@@ -21,7 +21,7 @@ test('a claim is charged for the maximum number of devices that it can get from 
   });
 });
 
-test("a claim is charged for its class's extended resource, minus what its pod was already charged", () => {
+test("a claim counts toward its DeviceClass's extended resource quota, minus the amount already counted for its pod", () => {
   const meta = (name: string) => ({
     name,
     uid: name,

@@ -44,7 +44,7 @@ const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu' } }]
 const FINALIZER = 'resource.kubernetes.io/delete-protection';
 const allocated = { allocation: { devices: { results: [] } } };
 
-test('a deleted claim is recreated, and a long name keeps part of both the pod name and the claim name', async (t) => {
+test('a deleted claim is recreated, and a truncated name keeps part of both the pod name and the claim name', async (t) => {
   const { client, quiet, stop } = await startHarness((deps) => [resourceClaimController(deps)], {
     prepare: (fake) => {
       fake.seed(ResourceClaimTemplate, {
@@ -71,7 +71,7 @@ test('a deleted claim is recreated, and a long name keeps part of both the pod n
   assert.match(baseName('w'.repeat(100), 'g'.repeat(50)), /^w{37}-g{18}$/);
 });
 
-test('RCL-2 a claim is deallocated only if it was in use, and can then be deleted', async (t) => {
+test('RCL-2 a claim is deallocated and loses its finalizer when its pod is gone, but not if it was never reserved', async (t) => {
   const claim = (name: string, uid?: string) => ({
     metadata: { name, namespace: 'default', finalizers: [FINALIZER] },
     spec: { devices },

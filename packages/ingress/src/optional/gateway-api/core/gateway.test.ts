@@ -185,7 +185,7 @@ suite('Gateway routes', () => {
     }
   });
 
-  test('a ReferenceGrant lets routes in another namespace use the Services of its namespace', () => {
+  test('a ReferenceGrant lets a route refer to a Service in another namespace', () => {
     const grant = {
       metadata: meta('open', 'else'),
       spec: {
@@ -244,7 +244,7 @@ suite('listeners', () => {
     });
   });
 
-  test('a certificate is read from a Secret that contains one', () => {
+  test('an HTTPS listener uses the certificate from the Secret in its certificateRefs', () => {
     const pem = (word: string) => Buffer.from(`-----BEGIN ${word}-----`).toString('base64');
     const secret = {
       data: { 'tls.crt': pem('CERTIFICATE'), 'tls.key': pem('PRIVATE KEY') },

@@ -37,7 +37,7 @@ const CASES: Record<string, readonly [value: Value, printed: string]> = {
 };
 
 for (const [what, [value, printed]] of Object.entries(CASES))
-  test(`${what} is removed where it appears alone`, () => {
+  test(`${what} is redacted even if it is logged without the rest of the Secret value`, () => {
     assert.equal(knowing().cleanLog(`got ${printed} here`), `got ${printed} here`);
     assert.equal(knowing(value).cleanLog(`got ${printed} here`), `got ${LEFT_OUT} here`);
   });
@@ -55,7 +55,7 @@ test('a certificate is kept intact, although its private key contains the same p
   assert.equal(knowing(key, certificate).clean(certificate), certificate);
 });
 
-test('a list of ports is kept, and a list of signed bytes is removed', () => {
+test('a Secret value encoded as an array of signed bytes is redacted, but an array of port numbers is kept', () => {
   const ports = [80, 443, 5432, 8080];
   const signed = [...new Int8Array(Buffer.from('päss'))];
   assert.deepEqual(knowing('5432', 'päss').clean({ ports, signed }), { ports, signed: [LEFT_OUT] });
