@@ -155,7 +155,7 @@ test("no field is listed as unimplemented in GAPS if a component's code already 
   assert.deepEqual(stale, []);
 });
 
-test('every event that a gap mentions is emitted by some component', () => {
+test('every event listed for an unimplemented field is emitted by some component', () => {
   const components = COMPONENTS.map(wordsOf);
   const unknown = GAPS.filter(({ event, isEventOnly }) =>
     event === undefined ? isEventOnly : !components.some((code) => code.has(event)),

@@ -20,7 +20,7 @@ for (const [node, npm, declare] of VERSIONS)
     const clone = join(lab.home, 'My Projects', 'kube lab');
     await writeFreshClone(clone);
     const programs = await installNodeAndNpm(join(lab.home, 'programs'), node, npm);
-    // A user's shell does not have the variables of the npm that runs the tests.
+    // Unset the environment variables that npm sets for the test run, because a user's shell would not have them.
     const unset = Object.keys(process.env)
       .filter((name) => /^(npm_(?!config_(registry|cache)$)|NODE$|NODE_COMPILE_CACHE$)/.test(name))
       .flatMap((name) => ['-u', name]);

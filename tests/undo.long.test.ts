@@ -143,7 +143,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     assert.deepEqual([await describe('before-reset'), (await readdir(volumes)).length], [undo, 2]);
   });
 
-  test('if the undo save fails, a terminal and the dashboard ask for confirmation, and a script gets a warning', {
+  test('if saving the undo state fails, reset asks interactive users to confirm, and only warns in scripts', {
     skip: skipWithoutMounts,
   }, async (t) => {
     const past = await revision();

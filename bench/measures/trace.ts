@@ -11,7 +11,7 @@ const ROUNDS = 15;
 const ROUND_MS = 120_000;
 const DEPLOYMENT = { namespace: 'default', name: 'bench' };
 
-/** Measures the API server's tracing overhead, with a workload in which nearly every request is a write that names its causes. */
+/** Measures the API server's tracing overhead, with a workload in which nearly every request is a write with a trace header. */
 export const trace: Measure = {
   name: 'trace',
   summary: `API server CPU with tracing ÷ without, while ${PODS} pods are created and deleted`,

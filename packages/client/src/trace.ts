@@ -47,7 +47,7 @@ export class Origin {
     return running.run(this, code);
   }
 
-  /** Switches to new causes, and drops any recorded work that has not been sent yet. */
+  /** Replaces the list of writes that triggered this component, and discards any recorded work that has not been reported yet. */
   follow(causes: readonly Cause[]): void {
     this.causes = causes;
     this.#work = [];

@@ -127,7 +127,7 @@ export async function prepareMember<S extends FlagSpecs>(
   for (const { level, msg, fields } of asked.notices) log[level](msg, fields);
   for (const [name, spec] of Object.entries(member.flags))
     for (const warning of spec.warnings?.((flags[name] ?? []) as readonly string[]) ?? []) log.warn(warning);
-  if (ignored.length > 0) log.warn('fields of the configuration file have no effect', { fields: ignored });
+  if (ignored.length > 0) log.warn('ignoring unsupported configuration file fields', { fields: ignored });
 
   const stopper = new AbortController();
   const parts: (() => Promise<void> | void)[] = [];

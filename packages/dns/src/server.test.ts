@@ -79,7 +79,7 @@ suite('DNS server', () => {
     assert.deepEqual(await resolver.reverse('10.96.0.7'), ['web.default.svc.cluster.local']);
   });
 
-  test('an unknown name does not exist; without upstream servers other domains fail', async () => {
+  test('unknown cluster names get NXDOMAIN; external names get SERVFAIL without an upstream', async () => {
     await assert.rejects(resolver.resolve4('nope.default.svc.cluster.local'), { code: 'ENOTFOUND' });
     await assert.rejects(resolver.resolve4('example.org'), { code: 'ESERVFAIL' });
     await assert.rejects(resolver.resolve6('web.default.svc.cluster.local'), { code: 'ENODATA' });

@@ -14,7 +14,8 @@ const UNKNOWN_ID = { id: 'any' };
 /**
  * `GET /v1/images/inspect?name=` → `{id}`, `GET /v1/images/save?name=` → a `docker save` archive; 404 when no engine has it.
  * IMG-1: only a node's identity (`system:node:…`) is served. The host's engine is asked first, because it has the latest build of an image.
- * The toolbox is made here, unless the user has an image of that name. With `&scope=loaded` only images that were loaded count.
+ * The toolbox image is built on demand, unless the user has an image of that name.
+ * With `&scope=loaded`, only images that were loaded into the lab are served.
  */
 export function serveImages(store: ImageStore) {
   return async (identity: string, request: IncomingMessage, response: ServerResponse): Promise<void> => {

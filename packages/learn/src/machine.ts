@@ -46,7 +46,7 @@ export interface Outcome {
 export class Machine {
   readonly #lab: OpenLab;
   readonly #node: string;
-  /** The lesson's files are kept with the node's data, so that they survive `stop` and a new image. */
+  /** The lesson's files are stored in the node's data folder, so that they persist when the node is stopped or its image is replaced. */
   readonly #folder: string;
 
   constructor(lab: OpenLab, node: string) {

@@ -39,7 +39,7 @@ async function start(context: Context): Promise<void> {
   const config: SchedulerConfiguration =
     flags.config === undefined ? {} : await readConfiguration(flags.config);
   const ignored = ignoredFields(config);
-  if (ignored.length > 0) log.warn('fields of the configuration file have no effect', { fields: ignored });
+  if (ignored.length > 0) log.warn('ignoring unsupported configuration file fields', { fields: ignored });
   const { percentageOfNodesToScore = 0 } = config;
   const profiles = (config.profiles ?? [{ schedulerName: flags['scheduler-name'] }]).map((profile) =>
     buildProfile({ percentageOfNodesToScore, ...profile }),

@@ -128,7 +128,7 @@ export class SimNode implements Endpoint {
   get run(): ProcessRun {
     return this.#run;
   }
-  /** Undefined if clients can reach no member here. */
+  /** The member that serves clients on this node, or undefined if it is stopping or not running. */
   get serving(): Running | undefined {
     return this.#isStopping ? undefined : this.running;
   }

@@ -114,7 +114,7 @@ function requestOf(spec: SubjectAccessReviewSpec, user: User): AccessRequest {
   };
 }
 
-/** A review has no name, not even the empty one that decoding gives it. */
+/** Builds the 201 response for a review. Decoding sets a missing `metadata.name` to an empty string, so an empty name is removed. */
 function created(review: {
   readonly metadata?: { readonly name?: string | undefined } | undefined;
   readonly status: object;

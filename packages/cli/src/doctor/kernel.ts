@@ -40,7 +40,7 @@ function parseKernel(text: string): KernelFacts {
   };
 }
 
-/** The facts of this machine's kernel, with the free space for this folder. */
+/** Collects information about this machine's kernel, and the free disk space in `folder`. */
 export async function ownKernel(folder: string, release: string): Promise<KernelFacts> {
   const text = await tryRun(['sh', '-c', SCRIPT, 'sh', folder]);
   const missing = await missingModules(`/lib/modules/${release}`);

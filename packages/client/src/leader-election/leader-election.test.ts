@@ -187,7 +187,7 @@ test('a leader that was paused beyond its lease steps down as soon as it resumes
   await a.ended;
 });
 
-test('a leader makes one small call per period', async () => {
+test('the leader renews its lease with a single update request per retry period', async () => {
   const { clock, server, run } = setUp();
   const a = run('a');
   await clock.advance(1000);

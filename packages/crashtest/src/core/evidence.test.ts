@@ -79,7 +79,7 @@ test("a finding's headline lists lost or extra objects before differences in fie
   assert.deepEqual(significant(symptoms), symptoms.toReversed());
 });
 
-test('a headline fits on one line, and long values and the fault get their own lines', () => {
+test('the headline of a finding is one line; the injected fault and long values are on separate lines', () => {
   const image =
     (name: string): Story =>
     (run) =>

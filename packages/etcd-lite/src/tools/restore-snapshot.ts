@@ -34,8 +34,8 @@ export interface RestoreOptions extends MemberTarget {
 
 /**
  * Creates the data directory for a member of a new cluster from an etcd or etcd-lite snapshot. The whole snapshot is checked before
- * anything is written. The cluster's id is derived from the snapshot, so members that were restored from another one, or from none, cannot
- * connect.
+ * anything is written. The cluster's id is derived from the snapshot, so only members that were restored from the same snapshot can
+ * connect to each other.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { disk, log, snapshot, dataDir, bumpRevision } = options;

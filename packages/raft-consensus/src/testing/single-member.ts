@@ -1,4 +1,4 @@
-/** One real core under test. The test plays the other members: it steps messages in and inspects the output. */
+/** A single real Raft instance. The test acts as the other members: it sends messages to the instance and inspects its output. */
 import {
   confOf,
   type ConfState,

@@ -114,7 +114,7 @@ export interface ClusterObjects {
 
 /** Computes which devices a pod would get (dynamic resource allocation). */
 export interface DevicePlans {
-  /** Undefined if the pod needs no devices, or the reason why it has to wait. */
+  /** Returns the plan, a string that explains why the pod has to wait, or undefined if the pod needs no devices. */
   planFor(pod: AnyPod): DevicePlan | string | undefined;
   /** Whether drivers provide the extended resource, on nodes without a device plugin for it. */
   provides(resource: string): boolean;

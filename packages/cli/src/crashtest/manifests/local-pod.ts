@@ -85,7 +85,7 @@ export class LocalPod implements OperatorPod {
       if (other !== container && other.name !== 'kube-rbac-proxy')
         warn(`the container "${other.name}" of the operator's Pod does not run.`);
     if (isShellScript([...(container.command ?? []), ...(container.args ?? [])]))
-      warn('the container runs a shell script, so the operator gets only the arguments after "--".');
+      warn('the container runs a shell script, so its arguments are ignored; pass them after "--".');
     // The token is not bound to the Pod, so that it stays valid if the workload deletes the Pod.
     const request = {
       apiVersion: 'authentication.k8s.io/v1',

@@ -85,7 +85,7 @@ suite('WHY-2 advice that can destroy data', () => {
     );
   });
 
-  test('the answer warns about data loss before any step that unblocks the deletion of a claim', async () => {
+  test('kubelab why warns about data loss before it suggests how to unblock deleting a claim', async () => {
     const spec = { nodeName: 'node-1', volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] };
     for (const finalizer of ['kubernetes.io/pvc-protection', 'example.com/keep']) {
       const objects = [claim(leaving(finalizer)), volume('Delete'), make(PODS, 'p', { spec })] as const;

@@ -262,7 +262,7 @@ suite('CSI', () => {
     }
   });
 
-  test("a volume without its driver fails with the driver's name", async () => {
+  test("if a volume's driver is not registered, setup fails and the error names the driver", async () => {
     await assert.rejects(
       volumes.setUp(pod('e'), { ...request(), driver: 'other' }),
       /driver name other not found in the list of registered CSI drivers/,

@@ -148,7 +148,7 @@ async function events({ engine, query, signal, stream }: Exchange): Promise<void
   const [since, until] = ['since', 'until'].map((name) => Number(query.get(name) ?? 0) * 1000);
   const now = engine.clock.now();
   if (since !== undefined && since > 0 && since < now - SAMPLE_MS)
-    throw new HttpError(501, 'containerd does not store past events: "kubectl events" shows those of pods');
+    throw new HttpError(501, 'containerd does not store past events; for pod events, run "kubectl events"');
   const response = stream('application/json');
   const end = until !== undefined && until > 0 ? AbortSignal.timeout(Math.max(0, until - now)) : undefined;
   const stop = AbortSignal.any([signal, ...(end === undefined ? [] : [end])]);

@@ -43,7 +43,7 @@ function spec(name: string, change: Partial<ContainerContext> = {}, lab = plan) 
 }
 
 suite('containers of a lab', () => {
-  test("on the network kind, nodes have kind's names, and no host name is shared with another cluster", () => {
+  test("on kind's Docker network, nodes are named as in kind, and no two clusters share a host name", () => {
     const joined = planLab(
       { ...request, isOnKindNetwork: true, nodeSettings: [{ name: 'dev-worker' }] },
       allocator,

@@ -124,7 +124,7 @@ export class MemoryAssignments {
         this.assign({ podUid, container, amounts }, nodes);
         if (this.#byPod.get(podUid)?.get(container)?.nodes !== nodes)
           throw new Error(
-            `the memory of container ${container} of pod ${podUid} is not on the NUMA nodes of the state`,
+            `cannot restore the saved NUMA memory assignment of container ${container} in pod ${podUid}`,
           );
       }
     }
