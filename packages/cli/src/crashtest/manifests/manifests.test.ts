@@ -180,7 +180,7 @@ test('the conversion webhook of a CRD only counts if the CRD has several version
   const conversion = { strategy: 'Webhook', webhook: { clientConfig: { service: { name: 'webhook' } } } };
   const countWith = (...names: string[]) => {
     const spec = { conversion, versions: names.map((name) => ({ name })) };
-    const crd = { kind: 'CustomResourceDefinition', metadata: { name: 'pairs.example.com' }, spec };
+    const crd = object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'pairs.example.com', { spec });
     return callbacksOf(crd).length;
   };
   assert.deepEqual([countWith('v1'), countWith('v1', 'v2')], [0, 1]);
