@@ -316,8 +316,10 @@ describe('a pod’s volumes', () => {
       spec: { accessModes: ['ReadWriteOnce'], resources: {}, volumeName: 'pv' },
       status: { phase: 'Bound' },
     });
+    // Only root can give a file to a group of which it is not a member.
+    const fsGroup = process.getuid?.() === 0 ? 4321 : (process.getgid?.() ?? 0);
     const wanted = pod({
-      securityContext: { fsGroup: 4321 },
+      securityContext: { fsGroup },
       volumes: [
         { name: 'rw', persistentVolumeClaim: { claimName: 'data' } },
         { name: 'ro', persistentVolumeClaim: { claimName: 'data', readOnly: true } },
@@ -336,9 +338,8 @@ describe('a pod’s volumes', () => {
         [disk, true],
       ],
     );
-    if (process.getuid?.() !== 0) return; // only root can change the owner of files
     const file = await stat(join(disk, 'old'));
-    assert.deepEqual([file.gid, file.mode & 0o777], [4321, 0o660]);
+    assert.deepEqual([file.gid, file.mode & 0o777], [fsGroup, 0o660]);
     assert.equal((await stat(disk)).mode & 0o2070, 0o2070);
   });
 
