@@ -334,3 +334,8 @@ test('a trial is not repeated for a difference that is known to appear without a
   assert.deepEqual(order, ['hasty a', 'hasty b', 'patient b']);
   assert.deepEqual(results, ['passed', 'finding']);
 });
+
+test('a violated invariant is a finding even if it also occurs without a fault', async () => {
+  const run: Partial<Trial> = { symptoms: [{ type: 'invariant', object: 'Secret a', message: 'Violated.' }] };
+  assert.deepEqual((await searched([A], [run, run], { late: 'Secret a' })).results, ['finding']);
+});

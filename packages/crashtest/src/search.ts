@@ -38,6 +38,15 @@ interface Attempt {
 }
 
 const REPEATS_MAX = 3;
+/** Differences from the undisturbed runs. The other symptoms are failures even if they also occur without a fault. */
+const DIFFERENCES: readonly Symptom['type'][] = [
+  'missing',
+  'extra',
+  'terminating',
+  'recreated',
+  'field',
+  'condition',
+];
 /** Ordered by precedence, lowest first. The result of a replay is the highest result of any of its attempts. */
 const VERDICTS: readonly TrialResult['result'][] = ['passed', 'accepted', 'finding'];
 
@@ -166,7 +175,7 @@ export class Search {
     const { trial } = suspect;
     if (this.#merge(trial, suspect.symptoms)) return;
     // An earlier confirmation run may have shown that these differences also appear without a fault.
-    if (suspect.symptoms.every((symptom) => session.isLate(symptom)))
+    if (suspect.symptoms.every((symptom) => DIFFERENCES.includes(symptom.type) && session.isLate(symptom)))
       return void Object.assign(trial, { result: 'passed', detail: undefined });
     const earlier = budget.aborted ? sameCause(this.#repeated, suspect, generalize) : undefined;
     if (earlier !== undefined) {
