@@ -53,7 +53,7 @@ export const podStart: Measure = {
         value: median(kubelet),
         samples: kubelet,
       },
-      { what: 'baseline: engine starts pause + app', unit: 'ms', value: median(alone), samples: alone },
+      { what: 'engine alone: create and start both', unit: 'ms', value: median(alone), samples: alone },
       { what: 'pod start ÷ engine', unit: '×', value: ratio, atMost: FIGURE },
       ...(await compareRuntimes(context, driver)),
     ];

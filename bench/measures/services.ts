@@ -85,7 +85,7 @@ export const services: Measure = {
       );
       return address;
     };
-    const ofServices = await measure(bench, watch, nodes, `updating 1 of ${SERVICES} Services`, change);
+    const ofServices = await measure(bench, watch, nodes, `a change among ${SERVICES} Services`, change);
 
     context.tell(`creating ${POLICIES} policies`);
     await createDeployment(bench.client, await loadImage(bench), 2 * nodes.length);
@@ -104,7 +104,7 @@ export const services: Measure = {
     };
     return [
       ...ofServices,
-      ...(await measure(bench, watch, nodes, `updating 1 of ${POLICIES} policies`, changePolicy)),
+      ...(await measure(bench, watch, nodes, `a change among ${POLICIES} policies`, changePolicy)),
     ];
   },
 };

@@ -54,7 +54,7 @@ export const thousand: Measure = {
         atMost: READY_S,
         note: `${empty.cpu.toFixed(1)} s of component CPU`,
       },
-      { what: 'total memory (PSS) without pods', unit: 'MB', value: empty.megabytes, atMost: MEMORY_MB },
+      { what: 'all processes without pods, PSS', unit: 'MB', value: empty.megabytes, atMost: MEMORY_MB },
       {
         what: `${podCount} pods from creation to Running`,
         unit: 's',
@@ -62,7 +62,7 @@ export const thousand: Measure = {
         atMost: Number((podCount / PODS_PER_SECOND).toFixed(1)),
         note: `${perSecond.toFixed(0)} per second, ${cpuMs.toFixed(1)} ms of CPU each`,
       },
-      { what: 'total memory (PSS) with pods running', unit: 'MB', value: full.megabytes },
+      { what: 'all processes with the pods, PSS', unit: 'MB', value: full.megabytes },
       {
         what: `time to reschedule the pods of ${killed} killed nodes`,
         unit: 's',
