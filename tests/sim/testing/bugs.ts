@@ -4,6 +4,7 @@ import type { PlantedBug } from './planted.ts';
 export const BUGS: readonly PlantedBug[] = [
   {
     name: 'the vote is not persisted',
+    seed: 19,
     file: 'etcd-lite/src/transport/message-codec.ts',
     from: "vote: vote ?? ''",
     to: "vote: ''",
@@ -29,6 +30,7 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'a vote request leaves before the term is durable',
+    seed: 90,
     file: 'raft-consensus/src/messages.ts',
     from: "case 'vote':\n      return true;",
     to: "  return true;\n    case 'vote':\n      return false;",
@@ -60,18 +62,21 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'a write torn at its first sector is not cleared',
+    seed: 59,
     file: 'etcd-lite/src/wal/recovery.ts',
     from: ' || !isZero(file, offset, file.length)',
     to: '',
   },
   {
     name: 'a request is proposed again although a restored snapshot may contain it',
+    seed: 83,
     file: 'etcd-lite/src/shell/member.ts',
     from: 'this.#replication.proposals.restored();',
     to: 'this.#replication.proposals.termApplied(metadata.term);',
   },
   {
     name: 'a leader serves reads without confirming its leadership',
+    seed: 101,
     file: 'raft-consensus/src/leader-reads.ts',
     from: "if (core.config.readOnly === 'lease')",
     to: 'if (leading.reads.round > 0)',
@@ -102,6 +107,7 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'a watch does not notice that a snapshot has jumped over changes',
+    seed: 9,
     file: 'etcd-lite/src/shell/member.ts',
     from: 'this.watches.restored();',
     to: '',

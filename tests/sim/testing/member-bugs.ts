@@ -7,6 +7,7 @@ const WRITE = 'etcd-lite/src/core/write.ts';
 export const MEMBER_BUGS: readonly PlantedBug[] = [
   {
     name: "a learner's entries count towards the quorum",
+    seed: 64,
     file: 'raft-consensus/src/leader.ts',
     from: '(id) => leading.progress.get(id)?.match ?? 0);',
     to: '(id) => Math.max(...[id, ...core.conf.learners].map((each) => leading.progress.get(each)?.match ?? 0)));',
@@ -25,6 +26,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'a member that has moved is contacted at its old address',
+    seed: 26,
     file: 'etcd-lite/src/shell/member.ts',
     from: 'if (request.memberUpdate !== null) this.clusterView.changed();',
     to: '',
@@ -49,18 +51,21 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'a checkpoint omits the NOSPACE alarm',
+    seed: 7,
     file: 'etcd-lite/src/checkpoint/checkpoint-state.ts',
     from: 'alarms: [...state.alarms.values()],',
     to: 'alarms: [],',
   },
   {
     name: 'a full store keeps accepting puts',
+    seed: 16,
     file: 'etcd-lite/src/core/state-machine.ts',
     from: "if (needsSpace(request)) throw new EtcdError('noSpace');",
     to: '',
   },
   {
     name: 'a late request is applied in a later term',
+    seed: 21,
     file: 'etcd-lite/src/core/state-machine.ts',
     from: 'if (request.term !== term) return undefined;',
     to: '',
@@ -73,12 +78,14 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "a nested transaction's comparisons see earlier writes",
+    seed: 80,
     file: WRITE,
     from: 'responseTxn: run(nested, writes, lessor)',
     to: 'responseTxn: run(planTxn(writes, op.requestTxn), writes, lessor)',
   },
   {
     name: 'a put that keeps its lease loses it',
+    seed: 7,
     file: WRITE,
     from: 'request.ignoreLease && previous !== undefined ? previous.lease : request.lease',
     to: 'request.lease',

@@ -15,6 +15,8 @@ import { join, resolve } from 'node:path';
 /** A bug to insert into one line of the store. `from` must occur exactly once in the file. */
 export interface PlantedBug {
   readonly name: string;
+  /** A seed that is known to detect the bug. It is tried first, which saves the search until a change to the code invalidates it. */
+  readonly seed?: number;
   /** Path below `packages/`. */
   readonly file: string;
   readonly from: string;
@@ -55,7 +57,9 @@ export class SourceCopy {
 
   /** Runs the seeds `1..seedMax` with the bug. Returns undefined if none of them finds it. */
   find(bug: PlantedBug | undefined, seedMax: number, timeoutMs: number): Finding | undefined {
-    return this.#with(bug, () => this.#search(seedMax, timeoutMs));
+    const seed = bug?.seed;
+    const tryKnownSeed = () => (seed === undefined ? undefined : this.#search(seed, seed, timeoutMs));
+    return this.#with(bug, () => tryKnownSeed() ?? this.#search(1, seedMax, timeoutMs));
   }
 
   #with<T>(bug: Omit<PlantedBug, 'name'> | undefined, fn: () => T): T {
@@ -90,11 +94,11 @@ export class SourceCopy {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  #search(seedMax: number, timeoutMs: number): Finding | undefined {
+  #search(seedMin: number, seedMax: number, timeoutMs: number): Finding | undefined {
     const main = join(this.#folder, 'tests/sim/main.ts');
     const { stdout, stderr, signal } = spawnSync(
       process.execPath,
-      [main, '--seeds', `1-${seedMax}`, '--events', '6000'],
+      [main, '--seeds', `${seedMin}-${seedMax}`, '--events', '6000'],
       { encoding: 'utf8', timeout: timeoutMs },
     );
     if (signal !== null) throw new Error(`no answer within ${timeoutMs} ms: ${stdout.slice(-300)}`);
